@@ -1,17 +1,11 @@
 /*
  * main: finds the command that was typed, runs it and returns its exit status.
  */
-#include "base/http.h"
 #include "base/linux.h"
-#include "base/log.h"
-#include "base/mem.h"
-#include "node/ssh/ssh.h"
 #include "plugin/cli/complete.h"
 #include "plugin/cli/help.h"
 #include "plugin/cli/options.h"
-#include "plugin/cli/output.h"
 #include "plugin/cli/profile.h"
-#include "plugin/cli/progress.h"
 #include "plugin/cli/prompt.h"
 #include "snapshot/meter_stage.h"
 

@@ -1,7 +1,6 @@
 /* Chooses the members to save, and says what the user should know of their snapshots. */
 #include "backup/save_parts.h"
 
-#include "base/digest.h"
 #include "cluster/cluster_uid.h"
 #include "cluster/database_files.h"
 #include "cluster/member_state.h"
@@ -32,7 +31,6 @@ static void allow_other_prefix(const struct save_settings *settings, struct disc
 static void examine_members(const struct save_settings *settings, struct discovery *d,
 			    const char *member)
 {
-	struct err ignored = ERR_INIT;
 	size_t healthy;
 
 	if (settings->allow_empty || settings->database)
@@ -43,7 +41,7 @@ static void examine_members(const struct save_settings *settings, struct discove
 	}
 	allow_other_prefix(settings, d);
 	if (settings->allow_degraded &&
-	    (settings->all_members || pick_member(d, member, false, &healthy, &ignored)))
+	    (settings->all_members || pick_member(d, member, false, &healthy, NO_ERR)))
 		database_files_survey(d, settings->allow_empty);
 }
 

@@ -1,12 +1,9 @@
 #include "backup/save_parts.h"
 
-#include "base/log.h"
-#include "base/mem.h"
 #include "cluster/member_state.h"
 
 #include <poll.h>
 #include <stdio.h>
-#include <string.h>
 
 enum { HASH_MS = 60 * 1000, ROUNDS = 3, ROUND_PAUSE_MS = 1000 };
 

@@ -1,12 +1,9 @@
 #include "backup/save_parts.h"
 
-#include "base/digest.h"
 #include "base/memory_room.h"
-#include "base/text.h"
 #include "cluster/other_etcd.h"
 #include "cluster/unlisted_members.h"
 #include "pki/verify_pki.h"
-#include "store/store.h"
 #include "store/verify.h"
 
 #include <stdio.h>

@@ -3,7 +3,6 @@
 #include "base/file.h"
 #include "cluster/member_state.h"
 
-#include <string.h>
 #include <unistd.h>
 
 enum { KEY_MS = 60 * 1000 };

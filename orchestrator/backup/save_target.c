@@ -1,15 +1,11 @@
 #include "backup/save_parts.h"
 
-#include "base/log.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "snapshot/age/age_keyfile.h"
 #include "snapshot/drill_report.h"
 #include "store/clusters.h"
 #include "store/signers.h"
 
 #include <ctype.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -303,10 +299,9 @@ static int add_candidate(void *arg, const struct store_object *object, struct er
 static bool is_new_directory(struct store *store)
 {
 	struct store_object object;
-	struct err ignored = ERR_INIT;
 	bool missing = false;
 
-	return store_stat(store, "none.json", &object, &missing, &ignored) && missing;
+	return store_stat(store, "none.json", &object, &missing, NO_ERR) && missing;
 }
 
 /* A missing link matters: `list --check` follows the chain of metadata files to find lost snapshots. */

@@ -1,6 +1,5 @@
 #include "base/certificate.h"
 
-#include "base/digest.h"
 #include "base/mem.h"
 
 #include <limits.h>

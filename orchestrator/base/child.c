@@ -3,14 +3,12 @@
 
 #include "base/file.h"
 #include "base/linux.h"
-#include "base/mem.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -125,13 +123,12 @@ int child_wait(struct child *child, uint64_t deadline, int cancel_fd, struct err
 void child_stop(struct child *child, uint64_t grace_ms)
 {
 	const pid_t target = child->asks_user ? child->pid : -child->pid;
-	struct err ignored = ERR_INIT;
 	int code = 0;
 
 	if (!child->pid)
 		return;
 	kill(target, grace_ms ? SIGTERM : SIGKILL);
-	if (!child_wait(child, deadline_in(grace_ms), -1, &ignored))
+	if (!child_wait(child, deadline_in(grace_ms), -1, NO_ERR))
 		return;
 	kill(target, SIGKILL);
 	while (waitpid(child->pid, &code, 0) < 0 && errno == EINTR)

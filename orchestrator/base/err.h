@@ -68,6 +68,8 @@ struct err {
 };
 
 #define ERR_INIT ((struct err){ .code = ERR_NONE })
+/* The last argument of a call whose error nobody reads.  It lives until the end of the block. */
+#define NO_ERR (&ERR_INIT)
 
 /* Sets code and text, and clears cause and hint.  Returns -1, for `return err_set(...)`. */
 int err_set(struct err *err, enum err_code code, const char *fmt, ...)

@@ -4,7 +4,6 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <string.h>
 
 /* NULL: that block of PEM has no key. */
 static EVP_PKEY *read_key(const char *kind, const unsigned char *der, long len)

@@ -5,7 +5,6 @@
 #include <openssl/x509_vfy.h>
 #include <pthread.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* As the password, it keeps OpenSSL from prompting on the terminal. */
 static char no_password[] = "";

@@ -111,7 +111,5 @@ int temp_dir_remove(struct temp_dir *dir, struct err *err)
 
 void temp_dir_scoped(struct temp_dir *dir)
 {
-	struct err ignored = ERR_INIT;
-
-	temp_dir_remove(dir, &ignored);
+	temp_dir_remove(dir, NO_ERR);
 }

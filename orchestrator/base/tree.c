@@ -1,10 +1,8 @@
 #include "base/tree.h"
 
 #include "base/clock.h"
-#include "base/text.h"
 
 #include <stdarg.h>
-#include <string.h>
 
 const struct tree *tree_get(const struct tree *map, const char *key)
 {

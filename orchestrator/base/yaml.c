@@ -4,8 +4,6 @@
 #include "base/buf.h"
 
 #include <stdlib.h>
-#include <string.h>
-#include <strings.h>
 #include <yaml.h>
 
 enum { DEPTH_MAX = 64, NODES_MAX = 100 * 1000, EXPANSION_MAX = 4, ANCHORS_MAX = 1000 };

@@ -30,10 +30,9 @@ static void write_entry(struct update *u, const struct tree *entry, size_t colum
 {
 	scoped(buf) struct buf text = BUF_INIT(u->out->max);
 	struct tree *map = tree_map(u->arena);
-	struct err ignored = ERR_INIT;
 
 	tree_set_shared(u->arena, map, entry->key, entry);
-	yaml_write(map, &text, &ignored);
+	yaml_write(map, &text, NO_ERR);
 	for (const char *line = buf_str(&text); *line; line += line_length(line))
 		buf_addf(u->out, "%*s%.*s", (int)column, "", (int)line_length(line), line);
 }

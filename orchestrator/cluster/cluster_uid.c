@@ -1,6 +1,5 @@
 #include "cluster/cluster_uid.h"
 
-#include "base/log.h"
 #include "cluster/member_state.h"
 #include "kube/stored_object.h"
 

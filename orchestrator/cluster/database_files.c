@@ -1,8 +1,5 @@
 #include "cluster/database_files.h"
 
-#include "base/clock.h"
-#include "base/log.h"
-#include "base/text.h"
 #include "kube/stored_object.h"
 #include "node/scripts.h"
 #include "service/probe.h"
@@ -11,7 +8,6 @@
 #include "steps/paths.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { ASK_MS = 10 * 1000, LOOK_MS = 5 * 60 * 1000, FILES_MAX = 32, LIST_MAX = 64 * 1024 };
 
@@ -41,10 +37,9 @@ void database_files_applied(struct node *node, const char *data_dir, uint64_t *i
 			    uint64_t *term)
 {
 	scoped(mem) char *path = mem_printf("%s/member/snap/db", data_dir);
-	struct err ignored = ERR_INIT;
 	struct bolt_info info;
 	const bool known = !database_file_info(
-		&(struct database_file){ .node = node, .path = path }, &info, &ignored);
+		&(struct database_file){ .node = node, .path = path }, &info, NO_ERR);
 
 	*index = known ? info.consistent_index : 0;
 	*term = known ? info.term : 0;
@@ -83,9 +78,8 @@ static int survey_member(struct node *node, void *arg, struct err *err)
 void database_files_survey(struct discovery *d, bool empty_will_do)
 {
 	struct survey survey = { .d = d, .found = d->hosts, .empty_will_do = empty_will_do };
-	struct err ignored = ERR_INIT;
 
-	fleet_run(d->fleet, survey_member, &survey, NULL, &ignored);
+	fleet_run(d->fleet, survey_member, &survey, NULL, NO_ERR);
 }
 
 /* Reads only the start of the WAL: damage elsewhere shows in etcd's own log. */
@@ -111,7 +105,7 @@ static int examine_silent(struct node *node, void *arg, struct err *err)
 
 void cluster_examine_silent(struct discovery *d)
 {
-	fleet_run(d->fleet, examine_silent, d, NULL, &ERR_INIT);
+	fleet_run(d->fleet, examine_silent, d, NULL, NO_ERR);
 }
 
 void database_files_distrust(struct discovery *d, size_t host)

@@ -4,20 +4,16 @@
  */
 #include "cluster/discover.h"
 
-#include "base/certificate.h"
-#include "base/log.h"
 #include "cluster/cluster_uid.h"
 #include "cluster/discover_parts.h"
 #include "cluster/etcd_versions.h"
 #include "cluster/fingerprints.h"
 #include "cluster/member_state.h"
-#include "etcd/etcd_api.h"
 #include "etcd/etcd_names.h"
 #include "kube/kube_api.h"
 #include "node/node_local.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum { MEMBER_MS = 5 * 1000, AGAIN_MS = 1000 };
 
@@ -293,10 +289,9 @@ static enum choice has_ca_of(const struct kube *kube, struct discovery *d, const
 static int check_earlier_nodes(const struct discover_settings *settings, struct discovery *d,
 			       struct err *err)
 {
-	struct err ignored = ERR_INIT;
 	char wanted[FINGERPRINTS_SIZE];
 	const char *found;
-	scoped(kube) struct kube *kube = kube_new(settings->kube, &ignored);
+	scoped(kube) struct kube *kube = kube_new(settings->kube, NO_ERR);
 
 	if (has_ca_of(kube, d, &found, wanted) != CHOICE_FALSE)
 		return 0;
@@ -316,10 +311,9 @@ static int check_earlier_nodes(const struct discover_settings *settings, struct 
  */
 static void use_kubeconfig_name(const struct discover_settings *settings, struct discovery *d)
 {
-	struct err ignored = ERR_INIT;
 	char theirs[FINGERPRINTS_SIZE];
 	const char *ours;
-	scoped(kube) struct kube *kube = kube_new(settings->kube, &ignored);
+	scoped(kube) struct kube *kube = kube_new(settings->kube, NO_ERR);
 
 	if (has_ca_of(kube, d, &ours, theirs) == CHOICE_TRUE)
 		d->cluster.name = arena_strdup(d->arena, kube->config.cluster);
@@ -327,10 +321,9 @@ static void use_kubeconfig_name(const struct discover_settings *settings, struct
 
 bool discover_fits_kubeconfig(const struct kube_settings *settings, struct discovery *d)
 {
-	struct err ignored = ERR_INIT;
 	char theirs[FINGERPRINTS_SIZE];
 	const char *ours;
-	scoped(kube) struct kube *kube = kube_new(settings, &ignored);
+	scoped(kube) struct kube *kube = kube_new(settings, NO_ERR);
 
 	return has_ca_of(kube, d, &ours, theirs) == CHOICE_TRUE;
 }
@@ -386,9 +379,8 @@ int discover(const struct discover_settings *settings, const struct metadata *in
 void discover_refresh(struct discovery *d)
 {
 	struct survey survey = { .d = d, .end = UINT64_MAX, .prefix = discover_known_prefix(d) };
-	struct err ignored = ERR_INIT;
 
-	fleet_run(d->fleet, query_member, &survey, NULL, &ignored);
+	fleet_run(d->fleet, query_member, &survey, NULL, NO_ERR);
 }
 
 int discover_blank(const struct discover_settings *settings, struct discovery *d, struct err *err)
@@ -459,10 +451,9 @@ static int expect_no_leader(struct node *node, void *arg, struct err *err)
 bool discover_is_still_down(const struct discovery *d)
 {
 	struct cluster cluster = d->cluster;
-	struct err ignored = ERR_INIT;
 
 	return discover_is_down(d) &&
-	       !fleet_run(d->fleet, expect_no_leader, &cluster, NULL, &ignored);
+	       !fleet_run(d->fleet, expect_no_leader, &cluster, NULL, NO_ERR);
 }
 
 uint64_t discover_newest_revision(const struct discovery *d)

@@ -1,9 +1,6 @@
 #include "cluster/discover_parts.h"
 
-#include "base/text.h"
-
 #include <stdio.h>
-#include <string.h>
 
 static bool may_fail(const struct discovery *d, const struct err *err)
 {

@@ -1,14 +1,12 @@
 #include "cluster/discover_parts.h"
 
 #include "base/file.h"
-#include "base/log.h"
 #include "base/yaml.h"
 #include "etcd/etcd_names.h"
 #include "node/node_local.h"
 #include "service/park_manifest.h"
 
 #include <errno.h>
-#include <string.h>
 #include <unistd.h>
 
 enum { ASK_MS = 5 * 1000 };

@@ -1,13 +1,8 @@
 #include "cluster/discover_parts.h"
 
-#include "base/log.h"
-#include "base/text.h"
 #include "cluster/earlier_nodes.h"
-#include "cluster/without.h"
 #include "kube/kube_api.h"
 #include "steps/run_state.h"
-
-#include <string.h>
 
 enum { LOGIN_MS = 10 * 1000, DAY_MS = 24 * 3600 * 1000 };
 
@@ -124,11 +119,10 @@ static bool has_node(const struct cluster *where, const char *node)
 static void add_apiserver_pods(const struct discover_settings *settings, bool external,
 			       struct arena *strings, struct cluster *where)
 {
-	struct err ignored = ERR_INIT;
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(kube) struct kube *kube = kube_new(settings->kube, &ignored);
+	scoped(kube) struct kube *kube = kube_new(settings->kube, NO_ERR);
 	const struct tree *list = kube ? kube_pods(kube, arena, "component=kube-apiserver",
-						   request_deadline(settings), &ignored)
+						   request_deadline(settings), NO_ERR)
 				       : NULL;
 
 	for (const struct tree *pod = list ? list->first : NULL;
@@ -143,7 +137,7 @@ static void add_apiserver_pods(const struct discover_settings *settings, bool ex
 			continue;
 		address = address ? address
 				  : kube_node_address(kube, arena, node, request_deadline(settings),
-						      &ignored);
+						      NO_ERR);
 		const struct host_ref host = { .name = arena_strdup(strings, node),
 					       .address = arena_strdup(strings, address) };
 		if (address && external)
@@ -220,7 +214,6 @@ static const char *find_earlier(const struct discover_settings *settings,
 				const struct metadata *inventory, struct discovery *d,
 				struct cluster *out)
 {
-	struct err ignored = ERR_INIT;
 	const bool has_inventory = inventory && inventory->cluster.count;
 
 	if (known_cluster_is_newer(settings->known, has_inventory ? inventory->taken_at : 0)) {
@@ -233,7 +226,7 @@ static const char *find_earlier(const struct discover_settings *settings,
 	}
 	if (!d->use_earlier_nodes)
 		return NULL;
-	scoped(kube) struct kube *kube = kube_new(settings->kube, &ignored);
+	scoped(kube) struct kube *kube = kube_new(settings->kube, NO_ERR);
 	return kube ? earlier_nodes_find(settings, &kube->config, d->arena, out) : NULL;
 }
 

@@ -1,14 +1,9 @@
 #include "cluster/earlier_nodes.h"
 
-#include "base/certificate.h"
-#include "base/log.h"
-#include "base/text.h"
 #include "play/journal.h"
 #include "steps/run_state.h"
 #include "store/catalog.h"
 #include "store/store_options.h"
-
-#include <string.h>
 
 static void copy_members(struct arena *arena, const struct cluster *from, struct cluster *out)
 {

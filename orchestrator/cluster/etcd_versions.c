@@ -1,9 +1,6 @@
 #include "cluster/etcd_versions.h"
 
-#include "base/text.h"
-
 #include <stdlib.h>
-#include <string.h>
 
 /* Encoded as by version_number(). */
 enum {

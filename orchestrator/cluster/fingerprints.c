@@ -1,12 +1,8 @@
 #include "cluster/fingerprints.h"
 
-#include "base/certificate.h"
-#include "base/digest.h"
-#include "base/log.h"
 #include "store/stored_keys.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum { CERTIFICATE_MAX = 1024 * 1024, COMPARE_MS = 20 * 1000 };
 
@@ -297,9 +293,8 @@ static int check_recreated(struct node *node, void *arg, struct err *err)
 bool pki_fingerprints_were_recreated(struct discovery *d, const char *wanted)
 {
 	struct recreated r = { .d = d, .wanted = wanted };
-	struct err ignored = ERR_INIT;
 
-	return !fleet_run(d->fleet, check_recreated, &r, NULL, &ignored) && r.any;
+	return !fleet_run(d->fleet, check_recreated, &r, NULL, NO_ERR) && r.any;
 }
 
 int pki_fingerprints_refuse_recreated(struct err *err)

@@ -1,7 +1,6 @@
 #include "cluster/member_snapshot.h"
 
 #include "base/log.h"
-#include "base/mem.h"
 #include "cluster/member_health.h"
 #include "db/etcd_db_meta.h"
 #include "etcd/etcd_snapshot.h"
@@ -9,7 +8,6 @@
 #include "snapshot/meter_stage.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { ASK_MS = 10 * 1000, STALL_MS = 60 * 1000 };
 
@@ -270,7 +268,6 @@ int member_snapshot_stream(struct node *node, void *arg, struct err *err)
 {
 	struct member_snapshot *job = arg;
 	struct etcd_db_info info = { 0 };
-	struct err ignored = ERR_INIT;
 	struct bolt_map map;
 	scoped(etcd_client) struct etcd_client *client =
 		job->file ? NULL : etcd_client_new(node, job->member, deadline_in(ASK_MS), err);
@@ -284,8 +281,7 @@ int member_snapshot_stream(struct node *node, void *arg, struct err *err)
 	if (failed || bolt_stream_age(bolt, job->snapshot.size, &job->age, err))
 		return attempt.sink_failed ? -1 : blame_member(err);
 	job->members = (struct etcd_members){ 0 };
-	if (!bolt_stream_members(bolt, &map, &ignored) &&
-	    !etcd_db_read_members(&map, &info, &ignored))
+	if (!bolt_stream_members(bolt, &map, NO_ERR) && !etcd_db_read_members(&map, &info, NO_ERR))
 		job->members = info.members;
 	return 0;
 }

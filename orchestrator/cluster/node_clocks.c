@@ -1,7 +1,5 @@
 #include "cluster/node_clocks.h"
 
-#include "base/log.h"
-
 enum { ASK_MS = 30 * 1000, TRIES = 4 };
 
 /* How many seconds a host's clock is ahead of the local one, at least and at most. */

@@ -1,7 +1,5 @@
 #include "cluster/other_etcd.h"
 
-#include <string.h>
-
 /* Keeps the list within what a metadata file accepts. */
 enum { LIST_MAX = 1500, NAME_MAX_LEN = 320 };
 

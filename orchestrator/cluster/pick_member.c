@@ -1,10 +1,7 @@
 #include "cluster/pick_member.h"
 
-#include "base/text.h"
 #include "cluster/cluster_uid.h"
 #include "cluster/member_health.h"
-
-#include <string.h>
 
 static bool has_name(const struct discovery *d, size_t i, const char *name)
 {

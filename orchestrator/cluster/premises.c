@@ -2,7 +2,6 @@
 
 #include "cluster/cluster_uid.h"
 #include "cluster/member_state.h"
-#include "service/probe.h"
 #include "steps/paths.h"
 #include "steps/run_state.h"
 
@@ -39,25 +38,23 @@ static int read_ended_runs(struct node *node, struct host_premises *out, struct 
 static void ask_member(struct node *node, const struct member *member, const char *prefix,
 		       struct host *found)
 {
-	struct err ignored = ERR_INIT;
 	scoped(etcd_client) struct etcd_client *client =
-		etcd_client_new(node, member, deadline_in(NODE_MS), &ignored);
+		etcd_client_new(node, member, deadline_in(NODE_MS), NO_ERR);
 	const uint64_t deadline = deadline_in(found->answers ? MEMBER_MS : SILENT_MEMBER_MS);
 
-	found->answers = client && !etcd_status(client, deadline, &found->status, &ignored);
+	found->answers = client && !etcd_status(client, deadline, &found->status, NO_ERR);
 	if (found->answers && member->by_kubeadm && prefix)
 		cluster_ask_emptied(client, prefix, deadline_in(MEMBER_MS), &found->emptied,
-				    &ignored);
+				    NO_ERR);
 }
 
 /* A WAL that is missing or damaged has no ids, and may be the very reason for the plan. */
 static void read_wal_ids(struct node *node, const struct member *member, struct host_premises *out)
 {
 	scoped(mem) char *wal = path_wal(member->data_dir, member->wal_dir);
-	struct err ignored = ERR_INIT;
 
 	if (probe_wal_ids(node, wal, deadline_in(NODE_MS), &out->member_id, &out->cluster_id,
-			  &ignored))
+			  NO_ERR))
 		out->member_id = out->cluster_id = 0;
 }
 

@@ -4,7 +4,6 @@
 #include "steps/step.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum {
 	PAGE_KEYS = 10000,

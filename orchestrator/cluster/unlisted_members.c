@@ -1,7 +1,5 @@
 #include "cluster/unlisted_members.h"
 
-#include "base/text.h"
-
 #include <stdlib.h>
 
 enum {

@@ -1,7 +1,6 @@
 #include "cluster/without.h"
 
 #include "base/mem.h"
-#include "base/text.h"
 
 /* The name after the one at `at` in "a,b"; NULL: that was the last. */
 static const char *next_name(const char *at)

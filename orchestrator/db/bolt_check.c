@@ -1,7 +1,5 @@
 #include "db/bolt_check.h"
 
-#include "base/mem.h"
-
 enum { COUNT_FOLLOWS = 0xffff }; /* the real count is the first element of the freelist */
 
 struct check {

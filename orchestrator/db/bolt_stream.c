@@ -4,12 +4,7 @@
  */
 #include "db/bolt_stream.h"
 
-#include "base/mem.h"
-#include "db/bolt_meta.h"
-
-#include <stdbool.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
 
 enum {

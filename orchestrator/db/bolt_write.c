@@ -5,7 +5,6 @@
 #include "db/bolt_write.h"
 
 #include "base/file.h"
-#include "base/mem.h"
 
 #include <stdlib.h>
 #include <unistd.h>

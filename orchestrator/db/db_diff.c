@@ -4,8 +4,6 @@
  */
 #include "db/db_diff.h"
 
-#include "base/mem.h"
-
 #include <stdlib.h>
 
 /* A name to return; its bytes are still in the database. */

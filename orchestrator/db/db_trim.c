@@ -1,6 +1,5 @@
 #include "db/db_trim.h"
 
-#include "base/mem.h"
 #include "db/bolt_write.h"
 
 static const char *const marks[] = { "finishedCompactRev", "scheduledCompactRev" };

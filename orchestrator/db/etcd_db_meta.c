@@ -5,7 +5,6 @@
 #include "db/etcd_db_meta.h"
 
 #include "base/json.h"
-#include "db/bolt_walk.h"
 #include "etcd/etcd_alarm.h"
 
 #include <stdio.h>
@@ -89,7 +88,6 @@ static const struct tree *parse_member(struct arena *arena, struct bolt_slice va
 {
 	static const char start[] = "{\"id\":";
 	size_t at = sizeof(start) - 1;
-	struct err ignored = ERR_INIT;
 	char *text;
 
 	if (value.len <= at || value.len > MEMBER_MAX)
@@ -99,7 +97,7 @@ static const struct tree *parse_member(struct arena *arena, struct bolt_slice va
 	if (!memcmp(text, start, at))
 		for (; text[at] >= '0' && text[at] <= '9'; at++)
 			text[at] = text[at + 1] >= '0' && text[at + 1] <= '9' ? ' ' : '0';
-	return json_parse(arena, text, value.len, MEMBER_MAX, &ignored);
+	return json_parse(arena, text, value.len, MEMBER_MAX, NO_ERR);
 }
 
 int etcd_db_add_member(struct etcd_db_info *info, const struct bolt_entry *entry, struct err *err)

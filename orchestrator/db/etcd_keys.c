@@ -6,7 +6,6 @@
 #include "db/etcd_keys.h"
 
 #include "base/digest.h"
-#include "base/mem.h"
 #include "etcd/proto.h"
 
 #include <stdlib.h>

@@ -3,7 +3,6 @@
 #include "base/digest.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 struct urls {
 	char **list;

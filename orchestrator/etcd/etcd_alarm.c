@@ -5,7 +5,6 @@
 #include "etcd/proto.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum { ACTION_DEACTIVATE = 2, KINDS = 3 };
 

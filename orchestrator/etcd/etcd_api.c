@@ -1,14 +1,11 @@
 /* The snapshot stream is in etcd_snapshot.c.  Field numbers are those of rpc.proto. */
 #include "etcd/etcd_api.h"
 
-#include "base/certificate.h"
-#include "base/mem.h"
 #include "etcd/grpc.h"
 #include "etcd/proto.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { PEM_MAX = 64 * 1024 };
 

@@ -1,7 +1,5 @@
 #include "etcd/etcd_flags.h"
 
-#include <string.h>
-
 /* In bytes; large enough that etcd starts on a database that had reached its quota. */
 static const uint64_t QUOTA_MIN = 8ull << 30;
 

@@ -1,10 +1,8 @@
 #include "etcd/etcd_metrics.h"
 
-#include "base/mem.h"
 #include "etcd/grpc.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { METRICS_MAX = 8 * 1024 * 1024, BUCKETS_MAX = 64 };
 

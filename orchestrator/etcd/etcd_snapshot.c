@@ -4,12 +4,9 @@
  */
 #include "etcd/etcd_snapshot.h"
 
-#include "base/mem.h"
 #include "etcd/grpc.h"
 #include "etcd/proto.h"
 #include "node/scripts.h"
-
-#include <string.h>
 
 #define METHOD "/etcdserverpb.Maintenance/Snapshot"
 

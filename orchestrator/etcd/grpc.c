@@ -1,10 +1,5 @@
 #include "etcd/grpc.h"
 
-#include "base/mem.h"
-#include "base/text.h"
-
-#include <string.h>
-
 enum { HEAD = 5 };
 
 static size_t frame_len(const unsigned char *head)

@@ -1,11 +1,8 @@
 /* Field numbers are those of rpc.proto (MemberListRequest, MemberAddRequest and their like). */
 #include "etcd/membership.h"
 
-#include "base/mem.h"
 #include "etcd/grpc.h"
 #include "etcd/proto.h"
-
-#include <string.h>
 
 #define CLUSTER "/etcdserverpb.Cluster/"
 

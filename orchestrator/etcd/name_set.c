@@ -1,7 +1,6 @@
 #include "etcd/name_set.h"
 
 #include <ctype.h>
-#include <string.h>
 
 static int compare_name(const char *known, const char *name, size_t len)
 {

@@ -1,11 +1,6 @@
 #include "etcd/settings.h"
 
-#include "base/mem.h"
-#include "base/text.h"
-
 #include <ctype.h>
-#include <string.h>
-#include <strings.h>
 
 enum { PATH_LONGEST = 1024 };
 
@@ -152,10 +147,9 @@ int settings_path(const struct settings *s, const char *flag, const char **out, 
 
 const char *settings_try_path(const struct settings *s, const char *flag)
 {
-	struct err ignored = ERR_INIT;
 	const char *path;
 
-	return settings_path(s, flag, &path, &ignored) ? NULL : path;
+	return settings_path(s, flag, &path, NO_ERR) ? NULL : path;
 }
 
 bool settings_is_true(const char *value)

@@ -3,9 +3,6 @@
 #include "base/base64.h"
 #include "base/digest.h"
 
-#include <string.h>
-#include <strings.h>
-
 static bool can_list(const struct tree *resource)
 {
 	for (const struct tree *at = tree_first(resource, "verbs"); at; at = at->next)

@@ -1,8 +1,6 @@
 /* Kubernetes 1.22 and later has all of these flags. */
 #include "kube/apiserver_flags.h"
 
-#include <string.h>
-
 /*
  * ABAC, one rule a line: roles in the data do not count, and no certificate has the group
  * system:masters.

@@ -5,9 +5,7 @@
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/proc.h"
-#include "base/text.h"
 
-#include <string.h>
 #include <unistd.h>
 
 enum { LOGIN_MS = 10 * 60 * 1000, ANSWER_MAX = 1024 * 1024 };
@@ -43,7 +41,6 @@ static const char *const *make_environment(struct arena *arena, const struct kub
 					   bool interactive)
 {
 	scoped(buf) struct buf info = BUF_SECRET(4 * ANSWER_MAX);
-	struct err ignored = ERR_INIT;
 	struct tree *map = tree_map(arena), *spec = tree_map(arena);
 	const struct tree *env = tree_get(c->exec, "env");
 	const char **changes = arena_alloc(arena, (tree_count(env) + 2) * sizeof(*changes));
@@ -55,7 +52,7 @@ static const char *const *make_environment(struct arena *arena, const struct kub
 		tree_set(arena, spec, "cluster", describe_cluster(arena, c));
 	tree_set_bool(arena, spec, "interactive", interactive);
 	tree_set(arena, map, "spec", spec);
-	json_write(map, true, &info, &ignored);
+	json_write(map, true, &info, NO_ERR);
 	buf_trim(&info);
 	for (const struct tree *at = env ? env->first : NULL; at; at = at->next) {
 		const char *name = tree_string(at, "name"), *value = tree_string(at, "value");
@@ -69,9 +66,8 @@ static const char *const *make_environment(struct arena *arena, const struct kub
 
 static int read_answer(const char *text, size_t len, struct kubeconfig *c, struct err *err)
 {
-	struct err ignored = ERR_INIT;
 	struct arena *arena = arena_new();
-	const struct tree *answer = json_parse(arena, text, len, ANSWER_MAX, &ignored);
+	const struct tree *answer = json_parse(arena, text, len, ANSWER_MAX, NO_ERR);
 	const struct tree *status = tree_get(answer, "status");
 	const char *version = tree_string(answer, "apiVersion");
 	const char *token = tree_string(status, "token");

@@ -3,7 +3,6 @@
 #include "base/buf.h"
 
 #include <ctype.h>
-#include <string.h>
 
 struct headers {
 	struct arena *arena;

@@ -4,8 +4,6 @@
 #include "base/json.h"
 #include "kube/exec_plugin.h"
 
-#include <string.h>
-
 enum { READYZ_MS = 3000, ROLES_MS = 5000, PAUSE_MS = 500 };
 
 static enum err_cause find_cause(long status, const char *reason, const char *message)
@@ -33,9 +31,8 @@ int kube_check_answer(const struct kube *kube, const char *path, const struct ht
 	if (answer->status >= 200 && answer->status <= 299)
 		return 0;
 	scoped(arena) struct arena *arena = arena_new();
-	struct err ignored = ERR_INIT;
 	const struct tree *status = json_parse(arena, buf_str(&answer->body), answer->body.len,
-					       answer->body.max, &ignored);
+					       answer->body.max, NO_ERR);
 	const char *reason = tree_string(status, "reason");
 	/* never show the text of any other object */
 	const bool is_status = reason || text_same(tree_string(status, "kind"), "Status");
@@ -85,11 +82,10 @@ static int get_waiting_for_rbac(struct kube *kube, const char *path, uint64_t de
 
 	for (;;) {
 		scoped(http_answer) struct http_answer version = { 0 };
-		struct err ignored = ERR_INIT;
 		if (kube_do(kube, path, NULL, deadline, answer, err))
 			return -1;
 		if (answer->status != 403 ||
-		    (!kube_do(kube, "/version", &as_self, end, &version, &ignored) &&
+		    (!kube_do(kube, "/version", &as_self, end, &version, NO_ERR) &&
 		     version.status != 403))
 			return 0;
 		if (now_ms() + PAUSE_MS >= end)

@@ -5,7 +5,6 @@
 #include "kube/proxy.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { KUBECONFIG_MAX = 256 * 1024, ANSWER_MAX = 32 * 1024 * 1024 };
 /* For some seconds after a node has died, a load balancer still sends connections to it. */

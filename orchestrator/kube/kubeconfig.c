@@ -7,14 +7,12 @@
 
 #include "base/base64.h"
 #include "base/file.h"
-#include "base/text.h"
 #include "base/tree.h"
 #include "base/yaml.h"
 #include "kube/impersonate.h"
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #define SERVICE_ACCOUNT "/var/run/secrets/kubernetes.io/serviceaccount"

@@ -1,7 +1,5 @@
 #include "kube/object_counts.h"
 
-#include "base/mem.h"
-
 #include <stdlib.h>
 
 /* sums[i] belongs to places.list[i]. */

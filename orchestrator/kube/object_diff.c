@@ -44,11 +44,10 @@ static bool is_hidden(const struct diff *d, const char *field)
 static char *value_text(struct arena *arena, const struct tree *value)
 {
 	scoped(buf) struct buf json = BUF_INIT(4 * KUBE_STORED_MAX);
-	struct err ignored = ERR_INIT;
 
 	if (!value || tree_text(value))
 		return arena_strdup(arena, tree_text(value));
-	json_write(value, true, &json, &ignored);
+	json_write(value, true, &json, NO_ERR);
 	buf_trim(&json);
 	return arena_strdup(arena, buf_str(&json));
 }

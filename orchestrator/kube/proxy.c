@@ -1,11 +1,8 @@
 /* The rules are those of Go's golang.org/x/net/http/httpproxy. */
 #include "kube/proxy.h"
 
-#include "base/text.h"
-
 #include <arpa/inet.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* Returns the address length in bytes, or 0 if `text` is not an IP address. */
 static size_t parse_address(const char *text, unsigned char out[16])

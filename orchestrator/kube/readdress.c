@@ -3,7 +3,6 @@
 #include "base/buf.h"
 
 #include <ctype.h>
-#include <string.h>
 
 /* A colon continues an IPv6 address; after any other it begins the port. */
 static bool continues(char c, const char *word)

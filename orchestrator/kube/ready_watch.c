@@ -2,8 +2,6 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "base/mem.h"
-#include "base/text.h"
 
 #include <stdio.h>
 #include <unistd.h>
@@ -35,11 +33,9 @@ static void release(struct ready_watch *watch)
 
 void ready_watch_begin(struct ready_watch *watch, const struct kube_settings *settings)
 {
-	struct err ignored = ERR_INIT;
-
 	if (file_pipe(watch->cancel))
 		return;
-	watch->kube = kube_new(settings, &ignored);
+	watch->kube = kube_new(settings, NO_ERR);
 	if (watch->kube) {
 		scoped(mem) char *host = url_host(watch->kube->config.server);
 		snprintf(watch->host, sizeof(watch->host), "%s", host ? host : "the endpoint");
@@ -51,12 +47,10 @@ void ready_watch_begin(struct ready_watch *watch, const struct kube_settings *se
 
 void ready_watch_end(struct ready_watch *watch, uint64_t until)
 {
-	struct err ignored = ERR_INIT;
-
 	if (!watch->kube)
 		return;
 	while (!watch->ready_at && now_ms() < until)
-		file_wait_cancel(watch->cancel[0], POLL_MS / 4, &ignored);
+		file_wait_cancel(watch->cancel[0], POLL_MS / 4, NO_ERR);
 	(void)!write(watch->cancel[1], "", 1);
 	pthread_join(watch->thread, NULL);
 	release(watch);

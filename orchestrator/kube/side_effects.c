@@ -3,7 +3,6 @@
 
 #include "base/base64.h"
 #include "base/json.h"
-#include "db/bolt_walk.h"
 #include "db/etcd_db_meta.h"
 #include "etcd/etcd_names.h"
 
@@ -120,10 +119,9 @@ static void read_version(struct side_effects *out, const struct bolt_entry *entr
  */
 static void read_downgrade(struct reading *r, const struct bolt_entry *entry)
 {
-	struct err ignored = ERR_INIT;
 	const struct tree *map = bolt_is(entry->key, "downgrade")
 					 ? json_parse(r->arena, (const char *)entry->value.data,
-						      entry->value.len, DOWNGRADE_MAX, &ignored)
+						      entry->value.len, DOWNGRADE_MAX, NO_ERR)
 					 : NULL;
 	const char *target = tree_string(map, "target-version");
 

@@ -3,8 +3,6 @@
 
 #include "kube/static_pod_check.h"
 
-#include <string.h>
-
 enum { IMAGE_ID_LONGEST = 1024 };
 
 struct pod {

@@ -1,7 +1,5 @@
 #include "kube/static_pod_check.h"
 
-#include <string.h>
-
 static const char *const word_lists[] = { "command", "args" };
 
 static int hint_plain_value(struct err *err)

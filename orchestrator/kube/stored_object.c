@@ -261,12 +261,11 @@ const struct tree *stored_object_read(struct arena *arena, const void *value, si
 {
 	const struct bolt_slice stored = { value, len }, type = envelope_part(stored, 1);
 	const struct stored_field opened = stored_object_open(stored, NULL);
-	struct err ignored = ERR_INIT;
 
 	if (!opened.bytes.len)
 		return NULL;
 	if (!opened.shape)
-		return json_parse(arena, value, len, len, &ignored);
+		return json_parse(arena, value, len, len, NO_ERR);
 	struct tree *object = read_message(arena, opened);
 	tree_set_string(arena, object, "apiVersion", bolt_strdup(arena, bytes_in(type, 1)));
 	tree_set_string(arena, object, "kind", bolt_strdup(arena, bytes_in(type, 2)));
@@ -315,9 +314,8 @@ const struct tree *stored_config_yaml(struct arena *arena, const struct tree *ob
 				      const char *key)
 {
 	const char *text = stored_config(object, key);
-	struct err ignored = ERR_INIT;
 
-	return text ? yaml_parse(arena, text, strlen(text), KUBE_STORED_MAX, &ignored) : NULL;
+	return text ? yaml_parse(arena, text, strlen(text), KUBE_STORED_MAX, NO_ERR) : NULL;
 }
 
 /* A message that comes twice is merged, and of two texts the second counts. */

@@ -77,14 +77,13 @@ const char *stored_object_undeleted(struct arena *arena, const char *value, size
 	scoped(buf) struct buf out = BUF_SECRET(2 * KUBE_STORED_MAX);
 	const struct tree *object = stored_object_read(arena, value, *len);
 	const char *kind = tree_string(object, "kind");
-	struct err ignored = ERR_INIT;
 
 	if (!stored_object_is_deleting(object))
 		return value;
 	if (value[0] == '{') {
 		if (json_write(
 			    copy_tree(arena, object, text_same(kind, "CustomResourceDefinition")),
-			    true, &out, &ignored))
+			    true, &out, NO_ERR))
 			return value;
 	} else if (buf_add(&out, value, MAGIC) ||
 		   !copy_message(value + MAGIC, *len - MAGIC, ENVELOPE,

@@ -2,11 +2,8 @@
 
 #include "base/clock.h"
 #include "base/json.h"
-#include "base/mem.h"
-#include "base/text.h"
 
 #include <stdio.h>
-#include <string.h>
 
 /* A webhook has 30 s at most. */
 enum { ASK_MS = 10 * 1000, WRITE_MS = 35 * 1000 };
@@ -38,12 +35,11 @@ static void hint_webhook(struct kube *client, struct arena *arena, const char *m
 	static const char *const kinds[] = { "mutating", "validating" };
 
 	for (size_t i = 0; i < 2; i++) {
-		struct err ignored = ERR_INIT;
 		const char *path = arena_printf(
 			arena, "/apis/admissionregistration.k8s.io/v1/%swebhookconfigurations",
 			kinds[i]);
 		for (const struct tree *at = tree_first(
-			     kube_get(client, arena, path, deadline_in(ASK_MS), &ignored), "items");
+			     kube_get(client, arena, path, deadline_in(ASK_MS), NO_ERR), "items");
 		     at; at = at->next)
 			for (const struct tree *hook = tree_first(at, "webhooks"); hook;
 			     hook = hook->next) {
@@ -77,15 +73,14 @@ static int try_object(struct kube *client, struct arena *arena, const char *reso
 					   .type = "application/json",
 					   .body = object };
 	scoped(http_answer) struct http_answer answer = { 0 };
-	struct err ignored = ERR_INIT;
 
 	if (kube_do(client, path, &post, deadline_in(WRITE_MS), &answer, err))
 		return -1;
 	out->accepted |= answer.status < 300;
 	if (answer.status < 300)
 		return 0;
-	const struct tree *status = json_parse(arena, buf_str(&answer.body), answer.body.len,
-					       answer.body.max, &ignored);
+	const struct tree *status =
+		json_parse(arena, buf_str(&answer.body), answer.body.len, answer.body.max, NO_ERR);
 	const char *message = tree_string(status, "message");
 	message = message ? message : arena_printf(arena, "HTTP %ld", answer.status);
 	if (answer.status < 500 && answer.status != 429 &&

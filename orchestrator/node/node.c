@@ -202,10 +202,9 @@ static int write_file(struct node *node, const char *const command[],
 			    : argv("dd", of, "bs=1M", "iflag=fullblock", "status=none", sync),
 		    input, deadline, NULL, err) ||
 	    node_run(node, argv("mv", "-T", temporary, path), deadline, NULL, err)) {
-		struct err ignored = ERR_INIT;
 		if (err->code == ERR_REMOTE)
 			node_run(node, argv("rm", "-f", temporary), deadline_in(5000), NULL,
-				 &ignored);
+				 NO_ERR);
 		return err_in(err, "cannot write %s", path);
 	}
 	return 0;

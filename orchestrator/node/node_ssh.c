@@ -2,13 +2,10 @@
 #include "node/node_ssh.h"
 
 #include "base/log.h"
-#include "base/mem.h"
 #include "node/quote.h"
-#include "node/ssh/ssh.h"
 
 #include <poll.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { COMMAND_MAX = 128 * 1024, ERRORS_MAX = 4096, RETRIES = 5, RETRY_MS = 500 };
 

@@ -1,6 +1,5 @@
 #include "pitr/cluster_wal.h"
 
-#include "base/log.h"
 #include "cluster/database_files.h"
 #include "cluster/member_state.h"
 #include "cluster/node_clocks.h"
@@ -29,9 +28,8 @@ static bool open_set_aside(struct node *node, const char *data_dir, const char *
 			   struct member_wal *wal)
 {
 	const char *run = strstr(path, "/.before-");
-	struct err ignored = ERR_INIT;
 
-	if (!run || !path_is_plain(path) || !(wal->reader = wal_reader_open(node, path, &ignored)))
+	if (!run || !path_is_plain(path) || !(wal->reader = wal_reader_open(node, path, NO_ERR)))
 		return false;
 	scoped(mem) char *old_data =
 		mem_printf("%s%.*s", data_dir, (int)strcspn(run + 1, "/") + 1, run);

@@ -2,8 +2,6 @@
 
 #include "pitr/wal_state.h"
 
-#include <string.h>
-
 #define AGE_INTRO "\nage-encryption.org/"
 
 static bool has_segment(const struct wal_archive *archive, const struct wal_segment *segment)

@@ -1,6 +1,5 @@
 #include "pitr/member_database.h"
 
-#include "base/log.h"
 #include "cluster/database_files.h"
 #include "cluster/live_snapshot.h"
 #include "cluster/member_state.h"

@@ -428,10 +428,9 @@ static bool is_other_cluster(const struct base *one, const struct base *other)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct side_effects a, b;
-	struct err ignored = ERR_INIT;
 
-	return !side_effects_read(&one->map, arena, &a, &ignored) &&
-	       !side_effects_read(&other->map, arena, &b, &ignored) && a.uid[0] && b.uid[0] &&
+	return !side_effects_read(&one->map, arena, &a, NO_ERR) &&
+	       !side_effects_read(&other->map, arena, &b, NO_ERR) && a.uid[0] && b.uid[0] &&
 	       strcmp(a.uid, b.uid) != 0;
 }
 
@@ -639,7 +638,6 @@ bool pitr_has_later_changes(const struct pitr_settings *settings, const struct s
 	const uint64_t id = snapshot->metadata.cluster.id;
 	const bool damaged[CLUSTER_MEMBERS_MAX] = { false };
 	struct base *base = &p->saved;
-	struct err ignored = ERR_INIT;
 	struct wal_span span;
 	struct wal_entry entry;
 	size_t member;
@@ -647,14 +645,14 @@ bool pitr_has_later_changes(const struct pitr_settings *settings, const struct s
 	if (member_database_newest(d, damaged, &member) > snapshot->file.info.revision &&
 	    (!id || !d->hosts[member].cluster_id || id == d->hosts[member].cluster_id))
 		return true;
-	if (snapshot->has_metadata && !sources_list_archive(&p->sources, snapshot, &ignored) &&
+	if (snapshot->has_metadata && !sources_list_archive(&p->sources, snapshot, NO_ERR) &&
 	    wal_archive_span(&p->sources.archive, &snapshot->metadata, &span))
 		return true;
 	sources_open_nodes(&p->sources, d);
-	if (base_read(snapshot, base, &ignored) ||
-	    wal_joined_follow(p->sources.wal, &base->db, &base->info, id, &ignored))
+	if (base_read(snapshot, base, NO_ERR) ||
+	    wal_joined_follow(p->sources.wal, &base->db, &base->info, id, NO_ERR))
 		return false;
-	while (wal_joined_next(p->sources.wal, &entry, &ignored) > 0)
+	while (wal_joined_next(p->sources.wal, &entry, NO_ERR) > 0)
 		if (wal_entry_writes(&entry, is_any_write, NULL))
 			return true;
 	return false;

@@ -1,7 +1,6 @@
 /* Where a replay runs: on a node that lends it etcd's programs, or on the local machine. */
 #include "pitr/replay.h"
 
-#include "base/log.h"
 #include "cluster/member_state.h"
 #include "node/node_local.h"
 #include "node/scripts.h"

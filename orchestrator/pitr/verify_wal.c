@@ -1,6 +1,5 @@
 #include "pitr/verify_wal.h"
 
-#include "base/clock.h"
 #include "pitr/wal_archive.h"
 
 enum { LEAD = 1000 }; /* wal_joined_follow() reads so many entries up to a base, and needs them */

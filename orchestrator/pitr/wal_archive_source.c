@@ -153,10 +153,9 @@ static bool find_replacement(struct chain_reader *r, struct wal_segment gone)
 	const struct metadata base = { .cluster.id = gone.cluster_id, .taken_at = gone.chain };
 	struct wal_archive newer = { .wal = r->archive->wal };
 	const struct wal_segment *chain;
-	struct err ignored = ERR_INIT;
 	bool is_listed = false, is_covered = false;
 
-	wal_archive_list_again(&newer, &ignored);
+	wal_archive_list_again(&newer, NO_ERR);
 	const size_t count = wal_archive_chain(&newer, &base, &chain);
 	for (size_t i = 0; i < count; i++) {
 		is_listed |= memcmp(&chain[i], &gone, sizeof(gone)) == 0;

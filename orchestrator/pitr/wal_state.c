@@ -22,7 +22,6 @@ int wal_state_read(struct store *store, const char *cluster_uid, struct wal_stat
 	scoped(buf) struct buf text = BUF_INIT(STATE_MAX);
 	scoped(mem) char *name = state_name(cluster_uid);
 	struct store_object object;
-	struct err ignored = ERR_INIT;
 	bool found;
 
 	*out = (struct wal_state){ .exists = false };
@@ -31,7 +30,7 @@ int wal_state_read(struct store *store, const char *cluster_uid, struct wal_stat
 		return -1;
 	if (!found)
 		return 0;
-	const struct tree *top = json_parse(arena, buf_str(&text), text.len, STATE_MAX, &ignored);
+	const struct tree *top = json_parse(arena, buf_str(&text), text.len, STATE_MAX, NO_ERR);
 	const char *recipients = tree_string(top, "recipients");
 	if (!text_same(tree_string(top, "kind"), KIND) || !tree_get(top, "expected"))
 		return err_set(err, ERR_CORRUPT, "%s is damaged", name);

@@ -188,10 +188,9 @@ static const char *token_identity(const struct pki_host *host, const char *pem)
 	if (!all)
 		return NULL;
 	for (const struct tree *at = settings.words->first; at; at = at->next) {
-		struct err ignored = ERR_INIT;
 		const char *path = NULL;
 		if (!at->text || strncmp(at->text, flag, strlen(flag)) != 0 ||
-		    settings.resolve(&settings, at->text + strlen(flag), &path, &ignored))
+		    settings.resolve(&settings, at->text + strlen(flag), &path, NO_ERR))
 			continue;
 		const char *more = public_keys_of(host->arena, pki_host_text(host, path));
 		all = more ? arena_join_list(host->arena, all, " ", more) : all;

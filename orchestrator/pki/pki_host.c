@@ -94,8 +94,6 @@ static const struct tar_entry *find_obstacle(const struct pki_host *host, const 
 
 int pki_host_finish(struct pki_host *host, struct err *err)
 {
-	struct err ignored = ERR_INIT;
-
 	for (size_t i = 0; i < host->count; i++) {
 		const struct tar_entry *entry = &host->files[i],
 				       *obstacle = find_obstacle(host, entry->path),
@@ -111,8 +109,8 @@ int pki_host_finish(struct pki_host *host, struct err *err)
 	}
 	const struct tree *api = pki_host_pod(host, MANIFESTS "/kube-apiserver.yaml"),
 			  *etcd = pki_host_pod(host, MANIFESTS "/etcd.yaml");
-	host->has_api = api && !static_pod_apiserver(host->arena, api, &host->api, &ignored);
-	host->has_etcd = etcd && !static_pod_member(host->arena, etcd, &host->member, &ignored);
+	host->has_api = api && !static_pod_apiserver(host->arena, api, &host->api, NO_ERR);
+	host->has_etcd = etcd && !static_pod_member(host->arena, etcd, &host->member, NO_ERR);
 	return 0;
 }
 
@@ -149,9 +147,8 @@ const char *pki_host_text(const struct pki_host *host, const char *path)
 const struct tree *pki_host_pod(const struct pki_host *host, const char *path)
 {
 	const struct tar_entry *file = pki_host_find(host, path);
-	struct err ignored = ERR_INIT;
 
-	return file ? yaml_parse(host->arena, file->data, file->len, MANIFEST_MAX, &ignored) : NULL;
+	return file ? yaml_parse(host->arena, file->data, file->len, MANIFEST_MAX, NO_ERR) : NULL;
 }
 
 const char *pki_host_flag(const struct pki_host *host, const char *program, const char *flag)

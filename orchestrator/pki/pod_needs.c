@@ -51,8 +51,7 @@ static void add_named(struct named *named, const struct settings *settings)
 		const char *flag = arena_strndup(named->arena, word->text + 2, len - 2),
 			   *path = NULL;
 		const char *value = word->text[len] ? word->text + len + 1 : tree_text(word->next);
-		struct err ignored = ERR_INIT;
-		if (!value || *value != '/' || settings->resolve(settings, value, &path, &ignored))
+		if (!value || *value != '/' || settings->resolve(settings, value, &path, NO_ERR))
 			continue;
 		if (text_among(flag, FLAGS_OF_DATA))
 			tree_add(named->data, tree_new_string(named->arena, path));

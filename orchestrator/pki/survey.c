@@ -204,7 +204,6 @@ struct file_facts *file_facts_read(const struct discovery *d, const struct catal
 {
 	struct file_facts *facts = mem_zalloc(sizeof(*facts));
 	struct reading r = { d, facts, tree_list(d->arena) };
-	struct err ignored = ERR_INIT;
 	bool any_expired = false;
 
 	tree_add(r.also, tree_new_string(d->arena, KUBELET_CLIENT_PEM));
@@ -215,13 +214,13 @@ struct file_facts *file_facts_read(const struct discovery *d, const struct catal
 	}
 	facts->data_dir = find_data_dir(d, catalog);
 	if (!d->no_ssh)
-		fleet_run(d->fleet, read_host, &r, NULL, &ignored);
+		fleet_run(d->fleet, read_host, &r, NULL, NO_ERR);
 	facts->good_cas = find_good_cas(facts, d);
 	facts->needed_keys = find_needed_keys(facts, d, read_catalog(facts, d, catalog));
 	file_faults_find(facts);
 	for (size_t i = 0; i < facts->count; i++)
 		any_expired |= facts->hosts[i].expired != NULL;
-	if (any_expired && !fleet_run(d->fleet, read_clock, facts, NULL, &ignored))
+	if (any_expired && !fleet_run(d->fleet, read_clock, facts, NULL, NO_ERR))
 		file_faults_find(facts);
 	return facts;
 }

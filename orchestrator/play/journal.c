@@ -3,13 +3,11 @@
 #include "base/buf.h"
 #include "base/file.h"
 #include "base/json.h"
-#include "base/mem.h"
 
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>

@@ -6,7 +6,6 @@
 #include "steps/run_state.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 enum { ATTEMPTS = 3, MARK_MS = 10 * 1000 };
@@ -14,10 +13,8 @@ enum { ATTEMPTS = 3, MARK_MS = 10 * 1000 };
 /* The last line of the journal.  Nothing depends on it any more: an error is ignored. */
 static void write_end(const struct play *play, const char *outcome)
 {
-	struct err ignored = ERR_INIT;
-
 	if (play->journal)
-		journal_add(play->journal, "end", NULL, NULL, outcome, &ignored);
+		journal_add(play->journal, "end", NULL, NULL, outcome, NO_ERR);
 }
 
 /* The first step that changes anything: it locks the nodes. */
@@ -305,15 +302,13 @@ enum play_outcome play_run(struct play *play, struct err *err)
 
 enum play_outcome play_resume(struct play *play, bool committed, struct err *err)
 {
-	struct err ignored = ERR_INIT;
-
 	if (!committed)
 		return play_all(play, true, err);
 	if (fleet_catch_signals(play->fleet, stop_at_once, play, err))
 		return PLAY_NEEDS_YOU; /* not reached: libuv has no signals */
 	/* the journal may be a new one: another machine began the run */
 	if (play->journal)
-		journal_add(play->journal, "commit", NULL, NULL, NULL, &ignored);
+		journal_add(play->journal, "commit", NULL, NULL, NULL, NO_ERR);
 	return play_after_commit(play, err);
 }
 

@@ -4,9 +4,7 @@
  */
 #include "play/play_commit.h"
 
-#include "base/mem.h"
 #include "play/play_step.h"
-#include "service/probe.h"
 #include "steps/paths.h"
 #include "steps/run_state.h"
 

@@ -1,9 +1,6 @@
 #include "play/play_step.h"
 
-#include "base/mem.h"
 #include "steps/paths.h"
-
-#include <string.h>
 
 enum { AHEAD_MS = 8 * 1000 };
 

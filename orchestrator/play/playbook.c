@@ -1,11 +1,8 @@
 #include "play/playbook.h"
 
-#include "base/digest.h"
-#include "base/text.h"
 #include "base/yaml.h"
 
 #include <stdio.h>
-#include <string.h>
 
 const struct playbook_text *playbook_text_find(const char *name)
 {

@@ -1,6 +1,5 @@
 #include "run/preflight.h"
 
-#include "base/log.h"
 #include "play/play.h"
 
 static const char *const result_names[] = { [PREFLIGHT_OK] = "ok",

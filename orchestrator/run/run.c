@@ -1,7 +1,5 @@
 #include "run/run.h"
 
-#include "base/digest.h"
-
 #include <pwd.h>
 #include <stdio.h>
 #include <unistd.h>

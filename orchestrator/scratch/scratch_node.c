@@ -198,9 +198,8 @@ static int stop(struct scratch *s, const struct scratch_program *program, uint64
 static void read_log(struct scratch *s, const struct scratch_program *program, struct buf *out)
 {
 	scoped(mem) char *log = mem_printf(RUNS "/%s/%s.log", s->run, program->file);
-	struct err ignored = ERR_INIT;
 
-	node_run(s->node, argv(SH(last_words), log), deadline_in(READ_LOG_MS), out, &ignored);
+	node_run(s->node, argv(SH(last_words), log), deadline_in(READ_LOG_MS), out, NO_ERR);
 }
 
 /* The kernel's log outlives the cgroup.  It names the cgroup whose limit was reached. */
@@ -208,10 +207,8 @@ static enum scratch_end why_killed(struct scratch *s, const struct scratch_progr
 {
 	scoped(mem) char *unit = unit_name(s, program);
 	scoped(buf) struct buf line = BUF_INIT(TEXT_MAX);
-	struct err ignored = ERR_INIT;
 
-	if (node_run(s->node, argv(SH(oom_kill), unit), deadline_in(READ_LOG_MS), &line,
-		     &ignored) ||
+	if (node_run(s->node, argv(SH(oom_kill), unit), deadline_in(READ_LOG_MS), &line, NO_ERR) ||
 	    !line.len)
 		return SCRATCH_EXITED;
 	const char *at = strstr(buf_str(&line), "oom_memcg=");

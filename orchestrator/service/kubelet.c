@@ -2,12 +2,8 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "node/scripts.h"
 #include "service/park_manifest.h"
-#include "service/probe.h"
-
-#include <string.h>
 
 enum {
 	POLL_MS = 50,

@@ -13,10 +13,9 @@ enum { LINE_BYTES = 16 * 1024, FIRST_LOOK_MS = 3000, AGAIN_MS = 1000, LOOK_MS = 
 static void copy_message(const char *line, char *out, size_t size)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	struct err ignored = ERR_INIT;
 
 	/* etcd logs JSON, with a stack trace */
-	const struct tree *entry = json_parse(arena, line, strlen(line), LINE_BYTES, &ignored);
+	const struct tree *entry = json_parse(arena, line, strlen(line), LINE_BYTES, NO_ERR);
 	const char *message = tree_string(entry, "msg"), *why = tree_string(entry, "error");
 	snprintf(out, size, "%s%s%s", message ? message : line, why ? ": " : "", why ? why : "");
 }
@@ -25,15 +24,14 @@ bool service_last_end(const struct service *s, const char *since, uint64_t deadl
 		      struct service_end *out)
 {
 	scoped(buf) struct buf text = BUF_INIT(LINE_BYTES);
-	struct err ignored = ERR_INIT;
 	struct pids pids;
 
 	/* the log first: a process that starts in between must not count as ended */
-	if (s->driver->read_end(s, since, deadline, &text, &ignored))
+	if (s->driver->read_end(s, since, deadline, &text, NO_ERR))
 		return false;
 	buf_trim(&text);
 	const char *line = strchr(buf_str(&text), '\n');
-	if (!line || service_find(s, deadline, &pids, &ignored) || pids.count)
+	if (!line || service_find(s, deadline, &pids, NO_ERR) || pids.count)
 		return false;
 	out->twice = strtoul(buf_str(&text), NULL, 10) > 0;
 	copy_message(line + 1, out->line, sizeof(out->line));

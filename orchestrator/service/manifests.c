@@ -77,15 +77,14 @@ static bool is_unchanged(const struct buf *before, const struct buf *now)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(buf) struct buf marked = BUF_INIT(2 * MANIFEST_MAX);
-	struct err ignored = ERR_INIT;
-	const struct tree *tree = yaml_parse(arena, buf_str(now), now->len, MANIFEST_MAX, &ignored);
+	const struct tree *tree = yaml_parse(arena, buf_str(now), now->len, MANIFEST_MAX, NO_ERR);
 	const char *run = tree_text(tree_at(tree, "metadata", "annotations", RUN_ANNOTATION, NULL));
 
 	if (buf_same(before, now))
 		return true;
 	return run &&
 	       !static_pod_annotate(buf_str(before), before->len, RUN_ANNOTATION, run, &marked,
-				    &ignored) &&
+				    NO_ERR) &&
 	       buf_same(&marked, now);
 }
 

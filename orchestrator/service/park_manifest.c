@@ -1,9 +1,7 @@
 #include "service/park_manifest.h"
 
 #include "base/log.h"
-#include "base/mem.h"
 #include "service/manifests.h"
-#include "service/probe.h"
 
 #include <stdlib.h>
 

@@ -2,15 +2,12 @@
 
 #include "base/digest.h"
 #include "base/file.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "node/scripts.h"
 #include "wal/record.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { PGREP_MAX = 256 * 1024, WAL_HEAD = 4096 };
 

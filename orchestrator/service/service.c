@@ -1,8 +1,6 @@
 #include "service/service.h"
 
 #include "base/clock.h"
-#include "base/mem.h"
-#include "base/text.h"
 
 enum { POLL_MS = 50 };
 

@@ -2,12 +2,9 @@
 
 #include "base/certificate.h"
 #include "base/clock.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "node/scripts.h"
 
 #include <arpa/inet.h>
-#include <string.h>
 
 enum { PEM_MAX = 256 * 1024, ADDRESSES_MAX = 1024 * 1024 };
 

@@ -1,13 +1,10 @@
 #include "service/unit.h"
 
 #include "base/log.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "base/yaml.h"
 #include "node/scripts.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { TEXT_MAX = 256 * 1024, UNITS_MAX = 16 };
 

@@ -4,12 +4,10 @@
  */
 #include "snapshot/database_copy.h"
 
-#include "base/mem.h"
 #include "db/bolt_meta.h"
 #include "node/scripts.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { LOOK_MS = 5 * 60 * 1000, BLOCK = 512 };
 

@@ -3,8 +3,6 @@
 
 #include "base/json.h"
 
-#include <string.h>
-
 static struct tree *snapshot_tree(struct arena *arena, const struct drill_report *r)
 {
 	struct tree *map = tree_map(arena);

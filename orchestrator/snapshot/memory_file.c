@@ -10,7 +10,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 enum { CHUNK = 256 * 1024, UNWRITTEN_MAX = 8 * 1024 * 1024 };

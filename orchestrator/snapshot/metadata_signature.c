@@ -52,13 +52,12 @@ int metadata_signature_check(struct arena *arena, const struct tree *metadata, s
 	scoped(buf) struct buf bytes = BUF_INIT(METADATA_MAX), signature = BUF_INIT(SIGNATURE_MAX);
 	const struct tree *text = tree_get(metadata, "signature"),
 			  *chain = tree_get(metadata, "certificates");
-	struct err ignored = ERR_INIT;
 
 	if (!text)
 		return 0;
 	if (!tree_text(text) || !tree_text(chain) || chain->len > SIGNATURE_CHAIN_MAX ||
 	    base64_decode(text->text, text->len, &signature) ||
-	    write_signed_bytes(metadata, &bytes, &ignored))
+	    write_signed_bytes(metadata, &bytes, NO_ERR))
 		return -1;
 	return signature_check(chain->text, &bytes, &signature, arena, out);
 }

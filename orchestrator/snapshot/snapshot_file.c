@@ -97,11 +97,10 @@ static int read_sums(const char *path, struct snapshot_file *file, uint8_t tail[
 static int report_no_hash(const char *path, const struct snapshot_file *file, struct err *err)
 {
 	scoped(bolt_map) struct bolt_map map = { 0 };
-	struct err ignored = ERR_INIT;
 
 	err_set(err, ERR_CORRUPT, "%s has no hash at its end (%llu bytes)", path,
 		(unsigned long long)file->size);
-	if (bolt_map_open(file->fd, file->size, &map, &ignored))
+	if (bolt_map_open(file->fd, file->size, &map, NO_ERR))
 		return err_hint(err,
 				"the file is truncated or not a snapshot: use another snapshot");
 	return err_hint(err, "the file is a copy of a member's database (member/snap/db), which "

@@ -20,7 +20,6 @@ static const char *const decompressors[] = {
 uint64_t upload_estimate(int fd, uint64_t size)
 {
 	struct sink nothing = { .write = NULL };
-	struct err ignored = ERR_INIT;
 	uint64_t in = 0;
 	struct hash_stage out;
 
@@ -31,10 +30,10 @@ uint64_t upload_estimate(int fd, uint64_t size)
 	char *chunk = mem_alloc(CHUNK);
 	for (uint64_t i = 0; i < CHUNKS; i++) {
 		ssize_t n = pread(fd, chunk, CHUNK, (off_t)(size / CHUNKS * i));
-		if (n > 0 && !sink_write(zstd, chunk, (size_t)n, &ignored))
+		if (n > 0 && !sink_write(zstd, chunk, (size_t)n, NO_ERR))
 			in += (uint64_t)n;
 	}
-	if (!sink_end(zstd, &ignored) && in && out.size < in / 3 * 2)
+	if (!sink_end(zstd, NO_ERR) && in && out.size < in / 3 * 2)
 		size = size / in * out.size;
 	sink_free(zstd);
 	hash_stage_release(&out);

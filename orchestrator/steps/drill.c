@@ -1,12 +1,9 @@
 #include "steps/drill.h"
 
-#include "base/mem.h"
 #include "kube/apiserver_flags.h"
 #include "kube/kube_api.h"
 #include "steps/paths.h"
 #include "steps/probe_own_process.h"
-
-#include <string.h>
 
 static const uint64_t MIB = 1024 * 1024;
 
@@ -167,9 +164,8 @@ bool drill_why_ended(struct node *node, const struct play_ctx *ctx, bool server,
 	/* check etcd first: the API server exits when etcd does */
 	for (size_t i = !play_node(ctx, node)->member; i < (server ? 2 : 1); i++) {
 		const struct scratch_program program = drill_program(ctx, i == 1);
-		struct err ignored = ERR_INIT;
 		bool running;
-		if (s->driver->is_running(s, &program, deadline_in(LOOK_MS), &running, &ignored))
+		if (s->driver->is_running(s, &program, deadline_in(LOOK_MS), &running, NO_ERR))
 			return false;
 		if (!running) {
 			hint_at_memory(scratch_explain(s, &program, err), ctx->drill, i == 1, err);

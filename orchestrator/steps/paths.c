@@ -1,9 +1,5 @@
 #include "steps/paths.h"
 
-#include "base/mem.h"
-
-#include <string.h>
-
 char *path_run(const struct play_ctx *ctx, const char *name)
 {
 	return service_path(ctx->run, name);

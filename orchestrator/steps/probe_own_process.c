@@ -1,10 +1,7 @@
 #include "steps/probe_own_process.h"
 
 #include "base/log.h"
-#include "base/mem.h"
 #include "node/scripts.h"
-
-#include <string.h>
 
 enum { LISTENERS_MAX = 8 };
 

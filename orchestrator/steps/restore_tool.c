@@ -5,8 +5,6 @@
 #include "steps/restore_tool.h"
 
 #include "base/log.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "node/scripts.h"
 #include "snapshot/upload.h"
 #include "steps/paths.h"
@@ -14,7 +12,6 @@
 
 #include <fcntl.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

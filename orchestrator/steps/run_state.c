@@ -1,15 +1,12 @@
 #include "steps/run_state.h"
 
 #include "base/json.h"
-#include "base/tree.h"
 #include "service/park_manifest.h"
-#include "service/probe.h"
 #include "steps/paths.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { STATE_MAX = 64 * 1024, LOCK_MAX = 4096, LIST_MAX = 256 * 1024 };
 

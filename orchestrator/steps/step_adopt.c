@@ -365,9 +365,8 @@ static bool blame_pod(struct node *node, const struct play_ctx *ctx, struct err 
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct service pod = play_controllers(node, ctx);
-	struct err ignored = ERR_INIT;
 	const struct tree *notes =
-		rebuild_notes_read(node, ctx->run, arena, deadline_in(ASK_MS), &ignored);
+		rebuild_notes_read(node, ctx->run, arena, deadline_in(ASK_MS), NO_ERR);
 
 	for (const struct tree *at = tree_first(notes, "pods"); at; at = at->next) {
 		const char *const name[] = { tree_string(at, "name"), NULL };

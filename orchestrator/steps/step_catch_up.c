@@ -1,8 +1,6 @@
 #include "steps/catch_up.h"
 
 #include "base/log.h"
-#include "base/mem.h"
-#include "etcd/etcd_api.h"
 #include "etcd/proto.h"
 #include "steps/paths.h"
 #include "steps/swap_data.h"

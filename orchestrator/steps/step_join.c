@@ -2,7 +2,6 @@
 #include "steps/join.h"
 
 #include "base/log.h"
-#include "base/mem.h"
 #include "etcd/etcd_alarm.h"
 #include "etcd/membership.h"
 #include "steps/paths.h"

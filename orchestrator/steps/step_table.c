@@ -5,8 +5,6 @@
 
 #include "steps/join.h"
 
-#include <string.h>
-
 #define SECONDS(n) ((uint64_t)(n)*1000)
 
 static bool catches_up(const struct play_ctx *ctx)

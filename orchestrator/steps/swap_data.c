@@ -5,11 +5,8 @@
 #include "steps/swap_data.h"
 
 #include "base/log.h"
-#include "base/mem.h"
-#include "service/probe.h"
 #include "steps/paths.h"
 
-#include <stddef.h>
 #include <stdlib.h>
 
 /* The `member` directory of a data dir, and where it moves. */
@@ -260,14 +257,13 @@ static int swap_stopped(struct node *node, const struct play_ctx *ctx, swap_fn *
 			uint64_t deadline, struct err *err)
 {
 	for (int more = 2;; more--) {
-		struct err ignored = ERR_INIT;
 		bool stray = false;
 		if (services_ensure_stopped(node, ctx, deadline, err))
 			return -1;
 		if (!swap(node, ctx, deadline, err))
 			return 0;
 		if (!more || err->code != ERR_REMOTE ||
-		    swap_data_has_stray(node, ctx, deadline, &stray, &ignored) || !stray)
+		    swap_data_has_stray(node, ctx, deadline, &stray, NO_ERR) || !stray)
 			return -1;
 		*err = ERR_INIT;
 	}

@@ -1,10 +1,6 @@
 #include "store/catalog.h"
 
-#include "base/mem.h"
-#include "base/text.h"
-
 #include <stdlib.h>
-#include <string.h>
 
 enum {
 	NAMES_GROW = 256,
@@ -250,10 +246,9 @@ static int read_drill(struct store *store, struct arena *arena, const char *obje
 static bool is_gone(struct store *store, const char *name, struct err *err)
 {
 	struct store_object object;
-	struct err ignored = ERR_INIT;
 	bool found;
 
-	if (err->code != ERR_STORE || store_find(store, name, &object, &found, &ignored) || found)
+	if (err->code != ERR_STORE || store_find(store, name, &object, &found, NO_ERR) || found)
 		return false;
 	*err = ERR_INIT;
 	return true;

@@ -1,11 +1,6 @@
 #include "store/clusters.h"
 
-#include "base/certificate.h"
-#include "base/mem.h"
-#include "base/text.h"
-
 #include <stdio.h>
-#include <string.h>
 
 bool clusters_differ(const struct metadata *a, const struct metadata *b)
 {

@@ -3,8 +3,6 @@
 #include "snapshot/drill_report.h"
 #include "store/clusters.h"
 
-#include <string.h>
-
 /* We read several reports, because the newest ones may belong to other clusters. */
 enum { REPORTS_MAX = 32 };
 

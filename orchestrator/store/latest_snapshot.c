@@ -1,11 +1,9 @@
 #include "store/latest_snapshot.h"
 
 #include "base/log.h"
-#include "base/mem.h"
 #include "store/clusters.h"
 
 #include <stdio.h>
-#include <string.h>
 
 /* A wrong signature counts: damaging the signed ones must not make way for an unsigned one. */
 static bool has_signed(const struct catalog *catalog)

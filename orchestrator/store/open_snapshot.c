@@ -1,8 +1,6 @@
 #include "store/open_snapshot.h"
 
-#include "base/mem.h"
 #include "base/suggest.h"
-#include "base/text.h"
 #include "snapshot/decode.h"
 #include "snapshot/drill_report.h"
 #include "snapshot/hash_stage.h"
@@ -13,10 +11,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -79,10 +75,9 @@ static int suggest_metadata(void *arg, const struct store_object *object, struct
 static int hint_name(const struct stored_at *at, const char *url, struct err *err)
 {
 	struct suggestion s = { .typed = at->name };
-	struct err ignored = ERR_INIT;
 
 	suggest(&s, "latest");
-	if (!store_list(at->store, "", suggest_metadata, &s, &ignored) && s.best[0])
+	if (!store_list(at->store, "", suggest_metadata, &s, NO_ERR) && s.best[0])
 		return err_hint(err, "did you mean %s?", s.best);
 	return err_hint(err, "to see the available snapshots: kubectl etcd-backup list --from %s",
 			url);
@@ -160,10 +155,9 @@ static int find_local_metadata(const char *path, struct snapshot *out, struct er
 		if (len > size && strcmp(stem + len - size, endings[i]) == 0)
 			stem[len - size] = '\0';
 	}
-	struct err ignored = ERR_INIT;
 	bool found;
 	out->has_metadata =
-		!read_metadata(arena_printf(out->arena, "%s.json", stem), out, &found, &ignored) &&
+		!read_metadata(arena_printf(out->arena, "%s.json", stem), out, &found, NO_ERR) &&
 		found && out->metadata.stored.name && strcmp(out->metadata.stored.name, base) == 0;
 	if (out->has_metadata)
 		out->name = strrchr(stem, '/') ? strrchr(stem, '/') + 1 : stem;

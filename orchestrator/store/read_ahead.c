@@ -1,8 +1,5 @@
 #include "store/read_ahead.h"
 
-#include "base/mem.h"
-#include "base/text.h"
-
 #include <pthread.h>
 #include <stdlib.h>
 
@@ -35,10 +32,9 @@ static void *fetch_in_thread(void *arg)
 {
 	struct fetch *fetch = arg;
 	struct buf_sink to = buf_sink_to(&fetch->object, ERR_CORRUPT);
-	struct err ignored = ERR_INIT;
 
 	fetch->failed = store_get_aside(fetch->ahead->store, fetch->name, &to.sink,
-					&fetch->ahead->stopped, &ignored);
+					&fetch->ahead->stopped, NO_ERR);
 	return NULL;
 }
 

@@ -5,14 +5,12 @@
 #include "base/digest.h"
 #include "base/json.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "base/tree.h"
 #include "snapshot/hash_stage.h"
 
 #include <ctype.h>
 #include <poll.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 enum { PART_STEM_MAX = 200 }; /* bytes of NAME in a part's name: file systems take 255 in all */

@@ -1,6 +1,5 @@
 #include "store/store_options.h"
 
-#include "base/text.h"
 #include "store/s3/s3_xml.h"
 
 int store_options_open(const struct store_options *settings, const char *url, int cancel_fd,

@@ -1,13 +1,9 @@
 #include "store/verify.h"
 
-#include "base/buf.h"
-#include "base/log.h"
 #include "snapshot/decode.h"
 #include "snapshot/hash_stage.h"
 
-#include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 enum { WORDS_SIZE = 1024 };
 

@@ -232,10 +232,8 @@ static int fetch(struct reader *r, size_t need, struct err *err)
 /* A read has failed.  0: etcd has purged the file, and the reader is in a later one. */
 static int after_failed_read(struct reader *r, struct err *err)
 {
-	struct err ignored = ERR_INIT;
-
 	if ((err->code != ERR_FILE && err->code != ERR_REMOTE) ||
-	    wal_directory_list(&r->directory, &ignored))
+	    wal_directory_list(&r->directory, NO_ERR))
 		return -1;
 	for (size_t i = 0; i < r->directory.count; i++)
 		if (r->directory.files[i].seq == r->file.seq)

@@ -1,7 +1,6 @@
 #include "wal/request.h"
 
 #include "base/crc32c.h"
-#include "base/mem.h"
 #include "etcd/proto.h"
 
 enum { REQUEST_HEADER = 100 };

@@ -1,6 +1,5 @@
 #include "wal/superseded.h"
 
-#include "base/digest.h"
 #include "etcd/proto.h"
 #include "wal/request.h"
 

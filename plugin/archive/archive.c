@@ -1,10 +1,7 @@
 #include "plugin/archive/archive.h"
 
-#include "base/log.h"
 #include "cluster/cluster_uid.h"
 #include "cluster/member_state.h"
-
-#include <stdio.h>
 
 /* One try with one member. */
 struct attempt {

@@ -1,6 +1,5 @@
 #include "plugin/archive/archive.h"
 
-#include "base/log.h"
 #include "db/object_name.h"
 #include "steps/paths.h"
 #include "wal/request.h"

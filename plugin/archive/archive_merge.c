@@ -8,7 +8,6 @@
  */
 #include "plugin/archive/archive.h"
 
-#include "base/log.h"
 #include "pitr/prune_wal.h"
 
 #include <stdlib.h>
@@ -149,13 +148,12 @@ static bool read_part(struct follower *f, const struct wal_segment *part, struct
 		      size_t *last_offset)
 {
 	struct wal_source *source = &f->reader->source;
-	struct err ignored = ERR_INIT;
 	struct wal_entry entry;
 
 	if (!entries->len)
 		source->seek(source, part->first);
 	for (uint64_t index = part->first + (entries->len > 0); index <= part->last; index++) {
-		if (source->next(source, &entry, &ignored) != 1 || entry.index != index)
+		if (source->next(source, &entry, NO_ERR) != 1 || entry.index != index)
 			return false;
 		entry.seen_ms = (part->until + 1) * 1000;
 		*last_offset = entries->len;
@@ -172,7 +170,6 @@ void merge_leftovers(struct follower *f, const struct wal_span *span, const stru
 				 *end = span->segments + span->count;
 	char ours[SHA256_TEXT] = "", stored[SHA256_TEXT];
 	struct merger *m = &f->merger;
-	struct err ignored = ERR_INIT;
 	struct wal_entry last;
 	size_t offset = 0;
 
@@ -191,7 +188,7 @@ void merge_leftovers(struct follower *f, const struct wal_span *span, const stru
 	}
 	/* The member may be of another timeline.  If the last entry is the same, all before it are. */
 	if (m->parts &&
-	    !wal_segment_get(f->wal, part - 1, follower_ca(f), NULL, NULL, stored, &ignored) &&
+	    !wal_segment_get(f->wal, part - 1, follower_ca(f), NULL, NULL, stored, NO_ERR) &&
 	    text_same(ours, stored))
 		store_large(f, 2);
 	forget_parts(m);

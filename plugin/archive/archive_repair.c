@@ -4,7 +4,6 @@
  */
 #include "plugin/archive/archive.h"
 
-#include "base/log.h"
 #include "steps/paths.h"
 
 enum {
@@ -83,12 +82,11 @@ static bool read_entry(struct wal_reader *reader, uint64_t index, struct wal_ent
 
 bool follower_has_entry(const struct follower *f, uint64_t index, const char *hash)
 {
-	struct err ignored = ERR_INIT;
-	scoped(reader) struct wal_reader *reader = open_reader_at(f, index, &ignored);
+	scoped(reader) struct wal_reader *reader = open_reader_at(f, index, NO_ERR);
 	struct wal_entry entry;
 	char own[SHA256_TEXT];
 
-	if (!reader || !read_entry(reader, index, &entry, &ignored))
+	if (!reader || !read_entry(reader, index, &entry, NO_ERR))
 		return false;
 	log_entry_hash(&entry, own);
 	return text_same(own, hash);
@@ -183,7 +181,6 @@ static int replace_damaged(const struct follower *f, const struct stored_wal *s,
 			   const struct wal_segment *damaged, struct err *err)
 {
 	struct wal_segment twin = *damaged;
-	struct err ignored = ERR_INIT;
 	char name[WAL_SEGMENT_NAME];
 
 	if (has_twin(s, damaged))
@@ -197,7 +194,7 @@ static int replace_damaged(const struct follower *f, const struct stored_wal *s,
 		return -1;
 	}
 	wal_segment_name(damaged, name);
-	store_remove(f->wal, name, &ignored);
+	store_remove(f->wal, name, NO_ERR);
 	return 0;
 }
 
@@ -205,12 +202,11 @@ static int replace_damaged(const struct follower *f, const struct stored_wal *s,
 static bool is_gone(const struct follower *f, const struct wal_segment *segment)
 {
 	struct store_object object;
-	struct err ignored = ERR_INIT;
 	char name[WAL_SEGMENT_NAME];
 	bool found;
 
 	wal_segment_name(segment, name);
-	return !store_find(f->wal, name, &object, &found, &ignored) && !found;
+	return !store_find(f->wal, name, &object, &found, NO_ERR) && !found;
 }
 
 int stored_wal_read_back(const struct follower *f, const struct stored_wal *s, struct err *err)

@@ -1,12 +1,7 @@
 #include "plugin/browse/browse.h"
 
 #include "kube/apiserver_flags.h"
-#include "plugin/cli/output.h"
-#include "plugin/cli/progress.h"
 #include "plugin/run/run_playbook.h"
-#include "steps/drill.h"
-
-#include <string.h>
 
 /* The node kills the browse's processes after LIMIT_S, even if this program is gone. */
 enum { LIMIT_S = 12 * 3600, MARGIN_S = 60, HOUR_S = 3600 };

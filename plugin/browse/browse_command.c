@@ -2,8 +2,6 @@
  * browse: lets kubectl look into a snapshot.  It works with a command, a shell, or just a
  * kubeconfig that others use until Ctrl-C.
  */
-#include "base/mem.h"
-#include "plugin/browse/browse.h"
 #include "plugin/cli/options.h"
 
 #include <signal.h>

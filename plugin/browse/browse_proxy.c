@@ -2,15 +2,12 @@
 #include "plugin/browse/browse.h"
 
 #include "base/file.h"
-#include "base/mem.h"
-#include "plugin/cli/output.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 

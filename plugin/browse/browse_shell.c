@@ -1,10 +1,6 @@
 #include "plugin/browse/browse.h"
 
-#include "base/child.h"
-#include "base/mem.h"
-
 #include <ctype.h>
-#include <string.h>
 #include <unistd.h>
 
 enum { SHOWN_MAX = 200 };

@@ -1,9 +1,6 @@
 #include "plugin/browse/browse.h"
 
-#include "base/log.h"
-#include "base/mem.h"
 #include "db/db_trim.h"
-#include "etcd/etcd_names.h"
 
 enum { TRIM_MIN_BYTES = 8 * 1024 * 1024 };
 

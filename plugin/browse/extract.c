@@ -1,10 +1,6 @@
 #include "plugin/browse/browse.h"
 
-#include "db/object_name.h"
-
 #include <ctype.h>
-#include <stdio.h>
-#include <string.h>
 
 static void remove_key(struct tree *map, const char *key)
 {

@@ -1,15 +1,9 @@
 /*
  * extract: prints one object of a snapshot, ready for kubectl apply.
  */
-#include "db/etcd_db.h"
 #include "kube/api_resources.h"
-#include "plugin/browse/browse.h"
 #include "plugin/cli/options.h"
-#include "steps/drill.h"
 #include "store/search_snapshots.h"
-
-#include <stdio.h>
-#include <string.h>
 
 enum { REQUESTS_MS = 60 * 1000, WORD_MAX = 256 };
 
@@ -70,10 +64,9 @@ static int hint_other_snapshot(const struct browse *browse, struct object_argume
 					  .skip = opts->pitr.at ? NULL : own->name,
 					  .look = has_object,
 					  .arg = wanted };
-	struct err ignored = ERR_INIT;
 
 	if (opts->store.from && own->has_metadata &&
-	    search_snapshots(&opts->snapshot, &search, &ignored) > 0)
+	    search_snapshots(&opts->snapshot, &search, NO_ERR) > 0)
 		return err_hint(err, "the snapshot %s still has %s/%s", wanted->found_in,
 				wanted->found_resource, wanted->name);
 	return err_hint(err, "check the namespace (-n), or try an older snapshot: `list` shows "

@@ -1,15 +1,10 @@
 /*
  * copy: copies a snapshot, its companion files and its WAL to another store, unchanged.
  */
-#include "base/mem.h"
 #include "pitr/copy_wal.h"
 #include "plugin/cli/options.h"
-#include "plugin/cli/progress.h"
-#include "snapshot/drill_report.h"
-#include "snapshot/hash_stage.h"
 #include "store/latest_snapshot.h"
 
-#include <string.h>
 #include <unistd.h>
 
 /* The store and the name there: "s3://b/p/NAME", "dir/NAME"; or a name in --from. */
@@ -108,7 +103,6 @@ static int copy_entry(struct store *from, struct store *to, const struct catalog
 			{ r->control_plane_files.name, r->control_plane_files.sha256 },
 			{ report, NULL },
 			{ metadata, NULL } };
-	struct err ignored = ERR_INIT;
 	bool copied[4] = { false };
 
 	for (size_t i = 0; i < 4; i++) {
@@ -118,7 +112,7 @@ static int copy_entry(struct store *from, struct store *to, const struct catalog
 			continue;
 		for (size_t k = 0; k < i; k++)
 			if (copied[k])
-				store_remove(to, objects[k].name, &ignored);
+				store_remove(to, objects[k].name, NO_ERR);
 		return -1;
 	}
 	return 0;
@@ -127,11 +121,10 @@ static int copy_entry(struct store *from, struct store *to, const struct catalog
 static bool has_same_entry(struct store *to, const struct catalog_entry *entry)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	struct err ignored = ERR_INIT;
 	struct catalog_entry there;
 	bool none;
 
-	return !catalog_find(to, arena, entry->name, &there, &none, &ignored) &&
+	return !catalog_find(to, arena, entry->name, &there, &none, NO_ERR) &&
 	       there.state == CATALOG_OK && there.metadata.taken_at == entry->metadata.taken_at &&
 	       text_same(there.metadata.stored.sha256, entry->metadata.stored.sha256);
 }

@@ -5,7 +5,6 @@
 #include "plugin/catalog/list_print.h"
 #include "plugin/cli/options.h"
 #include "store/clusters.h"
-#include "store/store.h"
 
 /* Prints the --check warnings for one snapshot.  Returns true if it is damaged. */
 static bool check_snapshot(const struct catalog_entry *entry)

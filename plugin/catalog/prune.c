@@ -4,12 +4,9 @@
 #include "pitr/prune_wal.h"
 #include "store/clusters.h"
 #include "store/signers.h"
-#include "store/store.h"
 #include "store/stored_keys.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 static int read_rules(const struct prune_settings *settings, struct retention_rules *rules,
 		      struct err *err)

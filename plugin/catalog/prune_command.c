@@ -1,8 +1,6 @@
 /*
  * prune: removes the snapshots that no rule keeps.
  */
-#include "base/mem.h"
-#include "plugin/catalog/prune.h"
 #include "plugin/cli/options.h"
 
 static int cmd_prune(const struct options *opts, struct err *err)

@@ -1,11 +1,9 @@
 /*
  * completion: makes shells complete the command line; complete.c answers them.
  */
-#include "base/child.h"
 #include "plugin/cli/options.h"
 
 #include <errno.h>
-#include <string.h>
 #include <unistd.h>
 
 #define PROGRAM "kubectl-etcd_backup"

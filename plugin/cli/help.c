@@ -1,11 +1,5 @@
 #include "plugin/cli/help.h"
 
-#include "base/mem.h"
-#include "base/text.h"
-
-#include <stdio.h>
-#include <string.h>
-
 enum { WIDTH = 100, ABOUT_COLUMN = 36 };
 
 static const char *const titles[GROUP_COUNT] = {

@@ -1,7 +1,5 @@
 #include "plugin/cli/options.h"
 
-#include <string.h>
-
 bool options_is_dry_run(const struct options *opts)
 {
 	return opts->dry_run && strcmp(opts->dry_run, "none") != 0;

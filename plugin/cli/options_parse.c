@@ -1,16 +1,11 @@
 /* Parses as pflag does. */
 #include "plugin/cli/options.h"
 
-#include "base/mem.h"
-#include "base/suggest.h"
-#include "base/text.h"
 #include "node/quote.h"
 #include "plugin/cli/help.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { GIVEN_MAX = 128 }; /* more than there are flags */
 

@@ -1,18 +1,12 @@
 /* The only writer to stdout. */
 #include "plugin/cli/output.h"
 
-#include "base/buf.h"
 #include "base/json.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "base/yaml.h"
 
 #include <fcntl.h>
 #include <poll.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 

@@ -12,10 +12,9 @@
 struct profile_context profile_context(const struct kube_settings *settings, struct arena *arena)
 {
 	scoped(kubeconfig) struct kubeconfig config = { .arena = NULL };
-	struct err ignored = ERR_INIT;
 	char ca[FINGERPRINTS_SIZE];
 
-	if (kubeconfig_load(settings, &config, &ignored))
+	if (kubeconfig_load(settings, &config, NO_ERR))
 		return (struct profile_context){ .name = settings->context };
 	const bool has_ca = !certificate_fingerprints(buf_str(&config.ca), config.ca.len, ca);
 	return (struct profile_context){ arena_strdup(arena, config.context),
@@ -60,8 +59,7 @@ static const struct tree *find_by_context(const struct tree *file,
 /* Naming a profile names its context, too, if the kubeconfig has that. */
 static void use_context(struct kube_settings *kube, const char *context, struct arena *arena)
 {
-	struct err ignored = ERR_INIT;
-	const struct tree *all = kube->context ? NULL : kubeconfig_contexts(kube, arena, &ignored);
+	const struct tree *all = kube->context ? NULL : kubeconfig_contexts(kube, arena, NO_ERR);
 
 	for (const struct tree *at = all ? all->first : NULL; at; at = at->next)
 		if (text_same(at->text, context))

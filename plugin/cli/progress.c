@@ -2,11 +2,9 @@
 #include "plugin/cli/progress.h"
 
 #include "base/log.h"
-#include "base/mem.h"
 #include "plugin/cli/output.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum { SLOW_NODE_MS = 10 * 1000 };
 

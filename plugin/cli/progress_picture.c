@@ -9,8 +9,6 @@
  */
 #include "plugin/cli/progress.h"
 
-#include "base/buf.h"
-#include "base/mem.h"
 #include "plugin/cli/output.h"
 
 #include <stdio.h>

@@ -1,7 +1,6 @@
 /*
  * version: needs no cluster.
  */
-#include "base/mem.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/version.h"
 
@@ -10,7 +9,6 @@
 #include <jansson.h>
 #include <libssh2.h>
 #include <openssl/crypto.h>
-#include <string.h>
 #include <uv.h>
 #include <yaml.h>
 #include <zlib.h>

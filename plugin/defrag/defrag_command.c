@@ -2,22 +2,13 @@
  * defrag: reclaims unused space in the members' databases, one at a time, the leader last.  A
  * full etcd is compacted first, because it refuses the write by which API servers agree to do that.
  */
-#include "base/mem.h"
-#include "cluster/discover.h"
 #include "cluster/etcd_versions.h"
 #include "cluster/member_health.h"
-#include "cluster/premises.h"
 #include "cluster/space_usage.h"
 #include "etcd/etcd_alarm.h"
-#include "etcd/etcd_api.h"
 #include "etcd/etcd_metrics.h"
 #include "etcd/etcd_records.h"
 #include "plugin/cli/options.h"
-#include "plugin/cli/progress.h"
-#include "plugin/cli/prompt.h"
-#include "steps/run_state.h"
-
-#include <string.h>
 
 enum {
 	REQUEST_MS = 60 * 1000,
@@ -330,7 +321,7 @@ static void show_defrag(struct operation_ctx *c)
 			     has_no_space_alarm(defrag) ? "full" : "nearly full",
 			     (unsigned long long)defrag->compact_to);
 	if (options_is_dry_run(c->opts) || c->is_needless)
-		print_members(defrag, true, &ERR_INIT);
+		print_members(defrag, true, NO_ERR);
 }
 
 static int apply_defrag(struct operation_ctx *c, struct err *err)
@@ -341,7 +332,7 @@ static int apply_defrag(struct operation_ctx *c, struct err *err)
 	if (check_members(defrag, err))
 		return -1;
 	const int failed = defragment_all(defrag, err);
-	print_members(defrag, false, &ERR_INIT); /* the exit status is about etcd, not stdout */
+	print_members(defrag, false, NO_ERR); /* the exit status is about etcd, not stdout */
 	if (failed || (!defrag->compact_to && !has_no_space_alarm(defrag)))
 		return failed;
 	return all_have_room(defrag) ? accept_writes(defrag, err) : report_still_full(defrag, err);

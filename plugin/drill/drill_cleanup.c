@@ -1,11 +1,7 @@
 #include "plugin/drill/drill.h"
 
-#include "plugin/cli/output.h"
 #include "plugin/run/find_run.h"
 #include "plugin/run/run_playbook.h"
-#include "steps/paths.h"
-
-#include <string.h>
 
 enum { ASK_MS = 30 * 1000, RUNS_MAX = 64, GRACE_MINUTES = 3 * 60 };
 
@@ -189,7 +185,7 @@ static int reopen_drill(struct plan *plan, struct discovery *view, struct earlie
 	plan->ctx.drill = drill;
 	plan->without_api = true;
 	if (!drill->alone || !plan->ctx.initial_cluster ||
-	    cluster_read_initial(plan->ctx.initial_cluster, plan->arena, &before, &ERR_INIT) ||
+	    cluster_read_initial(plan->ctx.initial_cluster, plan->arena, &before, NO_ERR) ||
 	    !cluster_by_name(&view->cluster, before.members[0].name))
 		return 0;
 	for (size_t i = 0; i < cluster_host_count(&view->cluster); i++)

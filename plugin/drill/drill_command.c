@@ -2,9 +2,6 @@
  * drill: restores a snapshot into a temporary cluster, tests it, removes it and writes a report.
  */
 #include "plugin/cli/options.h"
-#include "plugin/drill/drill.h"
-#include "plugin/run/report/report.h"
-#include "plugin/save/outcome.h"
 
 static void publish_outcome(const struct options *opts, const struct drill *drill, int status,
 			    const struct err *err)

@@ -4,11 +4,8 @@
 #include "plugin/drill/drill.h"
 
 #include "base/memory_room.h"
-#include "base/text.h"
-#include "cluster/discover.h"
 #include "cluster/etcd_versions.h"
 #include "node/node_local.h"
-#include "plugin/cli/output.h"
 #include "plugin/run/run_playbook.h"
 
 enum { CERTIFICATE_HOURS = 25, VERSION_MS = 10 * 1000 };

@@ -2,7 +2,6 @@
 
 #include "kube/apiserver_flags.h"
 #include "plugin/run/run_playbook.h"
-#include "run/preflight.h"
 
 enum { LIMIT_S = 3600, CERTIFICATE_HOURS = 25, LOWEST_PORT = 1024, HIGHEST_PORT = 65535 };
 

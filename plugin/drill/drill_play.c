@@ -1,8 +1,6 @@
 /* The playbook has no commit: a drill that went well is undone, too. */
 #include "plugin/drill/drill.h"
 
-#include "plugin/cli/output.h"
-
 enum { STATUS_LEFT = 5 };
 
 /* A failed drill's report lists no proofs; only the --report page shows how far it got. */

@@ -1,9 +1,7 @@
 #include "plugin/drill/drill.h"
 
-#include "plugin/cli/output.h"
 #include "plugin/cli/version.h"
 
-#include <string.h>
 #include <unistd.h>
 
 static void add_proof(struct drill_report *report, const char *name, const char *message)

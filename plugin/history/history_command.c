@@ -2,9 +2,7 @@
  * history: what has changed in the cluster, and when.
  */
 #include "cluster/member_state.h"
-#include "pitr/recovery_target.h"
 #include "plugin/cli/options.h"
-#include "plugin/cli/progress.h"
 #include "plugin/history/history.h"
 #include "plugin/history/history_diff.h"
 #include "plugin/undelete/undelete.h"

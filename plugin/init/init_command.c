@@ -7,7 +7,6 @@
 #include "cluster/fingerprints.h"
 #include "pki/pki_host.h"
 #include "plugin/cli/kit.h"
-#include "plugin/cli/prompt.h"
 #include "plugin/init/init.h"
 #include "plugin/schedule/apply.h"
 #include "snapshot/age/age_keyfile.h"

@@ -1,7 +1,6 @@
 /*
  * diff: how two snapshots differ, or a snapshot and the cluster as it is now.
  */
-#include "base/mem.h"
 #include "cluster/cluster_uid.h"
 #include "cluster/live_snapshot.h"
 #include "cluster/member_state.h"
@@ -9,13 +8,9 @@
 #include "db/db_diff.h"
 #include "plugin/cli/open_at.h"
 #include "plugin/cli/options.h"
-#include "plugin/cli/progress.h"
 #include "store/clusters.h"
-#include "store/open_snapshot.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* One of the two snapshots being compared. */
 struct side {

@@ -1,10 +1,8 @@
 /*
  * inspect: what is in a snapshot.  Needs no cluster and no etcd.
  */
-#include "base/mem.h"
 #include "cluster/unlisted_members.h"
 #include "plugin/cli/options.h"
-#include "plugin/cli/progress.h"
 #include "plugin/inspect/inspect_print.h"
 
 static int inspect_snapshot(const struct snapshot *snapshot, const struct options *opts,

@@ -1,11 +1,9 @@
 /*
  * verify: reads a whole snapshot, and what was saved beside it, and compares it with its metadata.
  */
-#include "base/mem.h"
 #include "pitr/verify_wal.h"
 #include "pki/verify_pki.h"
 #include "plugin/cli/options.h"
-#include "plugin/cli/progress.h"
 #include "plugin/inspect/inspect_print.h"
 #include "store/verify.h"
 
@@ -78,13 +76,12 @@ static int cmd_verify(const struct options *opts, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct verification v = { .arena = arena, .shown = opts->args[0] };
-	struct err ignored = ERR_INIT;
 
 	if (!verify_named(opts, &v, err))
 		return verify_print(&v, &opts->print, err);
 	/* Only damage is a result: a snapshot that could not be opened may be intact. */
 	if (err->code == ERR_CORRUPT)
-		verify_print(&v, &opts->print, &ignored);
+		verify_print(&v, &opts->print, NO_ERR);
 	return -1;
 }
 

@@ -4,7 +4,6 @@
 #include "base/file.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/profile.h"
-#include "plugin/cli/progress.h"
 #include "plugin/restore/plan_document.h"
 
 static int check_flags(const struct options *opts, struct err *err)

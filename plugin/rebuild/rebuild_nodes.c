@@ -9,7 +9,6 @@
 #include "kube/readdress.h"
 
 #include <arpa/inet.h>
-#include <string.h>
 
 enum { TEXT_MAX = 1024 * 1024, OWN_MOVES = 6 };
 
@@ -248,8 +247,7 @@ static struct tree *describe_pod(struct arena *arena, const struct tree *pod, co
 /* kubelet starts whatever lies in its directory.  A copy of a manifest there must not start early. */
 static void add_other_pod(struct making *m, const char *name, const char *text)
 {
-	struct err ignored = ERR_INIT;
-	const struct tree *pod = yaml_parse(m->arena, text, strlen(text), MANIFEST_MAX, &ignored);
+	const struct tree *pod = yaml_parse(m->arena, text, strlen(text), MANIFEST_MAX, NO_ERR);
 
 	for (size_t i = 0; i < PODS; i++)
 		if (static_pod_has_container(pod, pods[i]))

@@ -2,10 +2,7 @@
 #include "plugin/rebuild/rebuild.h"
 
 #include "base/yaml.h"
-#include "cluster/discover_parts.h"
 #include "pki/collect.h"
-
-#include <string.h>
 
 enum { READ_MS = 60 * 1000 };
 
@@ -18,9 +15,7 @@ void rebuild_release(struct rebuild *rebuild)
 
 static const struct tree *parse_or_null(struct arena *arena, const char *text)
 {
-	struct err ignored = ERR_INIT;
-
-	return text ? yaml_parse(arena, text, strlen(text), KUBE_STORED_MAX, &ignored) : NULL;
+	return text ? yaml_parse(arena, text, strlen(text), KUBE_STORED_MAX, NO_ERR) : NULL;
 }
 
 static void add_old_host(struct rebuild *r, const char *name, const char *peer_url)

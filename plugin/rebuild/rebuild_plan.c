@@ -9,8 +9,6 @@
 #include "plugin/cli/open_at.h"
 #include "plugin/restore/restart_kubelets.h"
 
-#include <string.h>
-
 enum { ASK_MS = 5000, LOGIN_MS = 15 * 1000, PEM_MAX = 256 * 1024 };
 
 /* The user's kubeconfig; NULL: there is none.  One that is faulty must not switch the CA's check off. */
@@ -262,10 +260,9 @@ void rebuild_check(const struct rebuild_settings *settings, struct rebuild *r, s
 static const char *where_it_points(const struct discovery *d, const char *host)
 {
 	scoped(buf) struct buf found = BUF_INIT(PEM_MAX);
-	struct err ignored = ERR_INIT;
 
 	if (node_run(fleet_node(d->fleet, 0), argv("getent", "ahosts", "--", host),
-		     deadline_in(LOGIN_MS), &found, &ignored))
+		     deadline_in(LOGIN_MS), &found, NO_ERR))
 		return "now it has no address";
 	const char *address =
 		arena_strndup(d->arena, buf_str(&found), strcspn(buf_str(&found), " "));

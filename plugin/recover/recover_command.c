@@ -5,7 +5,6 @@
  */
 #include "plugin/cli/options.h"
 #include "plugin/cli/profile.h"
-#include "plugin/cli/progress.h"
 #include "plugin/cli/prompt.h"
 #include "plugin/status/status_print.h"
 

@@ -2,11 +2,8 @@
  * replace: gives one control plane a new etcd member, or a new machine, while the others serve.
  */
 #include "plugin/cli/options.h"
-#include "plugin/cli/progress.h"
 #include "plugin/replace/replace.h"
 #include "plugin/restore/plan_document.h"
-
-#include <string.h>
 
 /* What the plan says of the old data needs the node, so even a client dry run makes the checks. */
 static int plan_replace(struct operation_ctx *c, struct err *err)

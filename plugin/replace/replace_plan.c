@@ -5,15 +5,11 @@
 #include "plugin/replace/replace.h"
 
 #include "cluster/cluster_uid.h"
-#include "cluster/discover_parts.h"
 #include "cluster/member_state.h"
 #include "etcd/membership.h"
 #include "kube/kube_api.h"
-#include "kube/stored_object.h"
 #include "plugin/run/run_playbook.h"
 #include "steps/paths.h"
-
-#include <string.h>
 
 enum { ASK_MS = 10 * 1000, ELECTION_MS = 1500, LOOKS = 4 };
 
@@ -67,7 +63,6 @@ static const char *find_address(const struct discover_settings *settings, const 
 				const struct discovery *d)
 {
 	const struct cluster *known = settings->known ? settings->known->nodes : NULL;
-	struct err ignored = ERR_INIT;
 
 	if (d->left_out.count)
 		return d->left_out.members[0].address;
@@ -79,9 +74,8 @@ static const char *find_address(const struct discover_settings *settings, const 
 			scoped(mem) char *host = url_host(d->listed[i].peer_url);
 			return arena_strdup(d->arena, host);
 		}
-	scoped(kube) struct kube *kube =
-		d->api_answered ? kube_new(settings->kube, &ignored) : NULL;
-	return kube ? kube_node_address(kube, d->arena, node, deadline_in(ASK_MS), &ignored) : NULL;
+	scoped(kube) struct kube *kube = d->api_answered ? kube_new(settings->kube, NO_ERR) : NULL;
+	return kube ? kube_node_address(kube, d->arena, node, deadline_in(ASK_MS), NO_ERR) : NULL;
 }
 
 static int use_blank_host(const struct replace_settings *settings, const char *host,

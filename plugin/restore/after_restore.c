@@ -1,15 +1,12 @@
 /* The part before the run.  after_restore_end.c has the part after it. */
 #include "plugin/restore/after_restore.h"
 
-#include "base/text.h"
 #include "cluster/member_state.h"
 #include "etcd/etcd_alarm.h"
-#include "etcd/etcd_names.h"
 #include "plugin/cli/output.h"
 #include "plugin/restore/plan.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum { ASK_MS = 15 * 1000, SHOWN = 5, SHOWN_WIDE = 500, UNKNOWN_TEXT_MAX = 16 * 1024 };
 
@@ -108,12 +105,11 @@ static void ask_volumes(struct plan *plan, const struct discovery *discovery, si
 	struct after_restore *after = &plan->after;
 	const struct host *found = &discovery->hosts[member];
 	struct name_set now = { .count = 0 };
-	struct err ignored = ERR_INIT;
 
 	after->volumes_known = member_state(found) != MEMBER_EMPTIED &&
 			       found->status.revision >= plan->ctx.snapshot_revision &&
 			       !after_restore_names(discovery, member, KUBE_VOLUMES_BELOW,
-						    deadline_in(ASK_MS), &now, &ignored) &&
+						    deadline_in(ASK_MS), &now, NO_ERR) &&
 			       !now.incomplete && !after->carried.volumes.incomplete;
 	if (!after->volumes_known)
 		return;

@@ -17,10 +17,8 @@ enum { SHOWN = 20 };
 static int current_names(const struct discovery *discovery, const char *prefix,
 			 struct name_set *out)
 {
-	struct err ignored = ERR_INIT;
-
 	*out = (struct name_set){ .count = 0 };
-	return after_restore_names(discovery, 0, prefix, deadline_in(ASK_MS), out, &ignored);
+	return after_restore_names(discovery, 0, prefix, deadline_in(ASK_MS), out, NO_ERR);
 }
 
 static size_t count_common(const struct name_set *a, const struct name_set *b)
@@ -57,10 +55,9 @@ static void say_changes(struct plan *plan, const struct discovery *discovery)
 {
 	struct play_ctx *ctx = &plan->ctx;
 	const bool kept = ctx->catch_up_after.index;
-	struct err ignored = ERR_INIT;
 
 	if (!ctx->nodes[0].revision) /* another process has stopped the old members */
-		fleet_run(discovery->fleet, read_revision_on_node, ctx, NULL, &ignored);
+		fleet_run(discovery->fleet, read_revision_on_node, ctx, NULL, NO_ERR);
 	const uint64_t last = catch_up_last_revision(ctx, kept ? ctx->cluster->count / 2 + 1 : 1);
 	if (last <= ctx->snapshot_revision || last > REVISION_MAX)
 		return;
@@ -239,10 +236,9 @@ void after_restore_end(const struct plan_settings *settings, struct plan *plan,
 	const struct after_restore *after = &plan->after;
 	const char *downgrade = after_restore_downgrade(after, plan->ctx.cluster, plan->arena);
 	const char *kubeadm = after_restore_kubeadm(after, plan->ctx.cluster, plan->arena);
-	struct err ignored = ERR_INIT;
 
 	/* the run has ended: a second Ctrl-C ends only the waiting here */
-	fleet_catch_signals(discovery->fleet, NULL, NULL, &ignored);
+	fleet_catch_signals(discovery->fleet, NULL, NULL, NO_ERR);
 	say_unseen(&plan->ctx, after->read);
 	say_changes(plan, discovery);
 	say_revisions(&plan->ctx);

@@ -32,15 +32,14 @@ static const struct tree *read_node(const struct discovery *d, const char *name,
 	for (size_t k = 0, count = cluster_running_members(d, order); k < count; k++) {
 		const size_t i = order[k];
 		scoped(buf) struct buf value = BUF_INIT(KUBE_STORED_MAX);
-		struct err ignored = ERR_INIT;
 		bool found = false;
 		if (member_state(&d->hosts[i]) == MEMBER_EMPTIED)
 			continue;
 		scoped(etcd_client) struct etcd_client *client =
 			etcd_client_new(fleet_node(d->fleet, i), &d->cluster.members[i],
-					deadline_in(ASK_MS), &ignored);
+					deadline_in(ASK_MS), NO_ERR);
 		if (client &&
-		    !etcd_get_value(client, key, deadline_in(ASK_MS), &value, &found, &ignored) &&
+		    !etcd_get_value(client, key, deadline_in(ASK_MS), &value, &found, NO_ERR) &&
 		    found)
 			return stored_object_read(arena, value.data, value.len);
 	}

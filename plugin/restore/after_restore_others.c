@@ -6,8 +6,6 @@
 #include "cluster/member_state.h"
 #include "plugin/cli/output.h"
 
-#include <string.h>
-
 enum { ASK_MS = 15 * 1000 };
 
 void after_restore_others_ask(struct after_restore *after, const struct discovery *d)

@@ -34,12 +34,10 @@ static bool may_be_lost(const struct after_restore *after, const struct right *r
 void after_restore_rights_ask(struct after_restore *after, const struct discovery *discovery,
 			      size_t member, uint64_t deadline)
 {
-	struct err ignored = ERR_INIT;
-
 	for (size_t i = 0; i < RIGHTS && !after->bindings_known; i++)
 		after->bindings_known = may_be_lost(after, &rights[i]) &&
 					!after_restore_names(discovery, member, KUBEADM_BINDINGS,
-							     deadline, &after->bindings, &ignored);
+							     deadline, &after->bindings, NO_ERR);
 }
 
 void after_restore_rights_show(const struct after_restore *after)

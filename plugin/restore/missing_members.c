@@ -1,17 +1,11 @@
 #include "plugin/restore/missing_members.h"
 
-#include "base/mem.h"
-#include "base/text.h"
-#include "cluster/discover.h"
 #include "cluster/member_state.h"
-#include "cluster/without.h"
 #include "etcd/etcd_names.h"
 #include "plugin/cli/output.h"
 #include "plugin/restore/after_restore.h"
-#include "service/probe.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum { KNOCK_MS = 3 * 1000, LOGIN_MS = 10 * 1000 };
 
@@ -339,7 +333,6 @@ static int check_other_apiservers(const struct without_settings *without, const 
 	struct name_set leases = { .count = 0 };
 	const size_t members = all->count;
 	size_t order[CLUSTER_MEMBERS_MAX];
-	struct err ignored = ERR_INIT;
 
 	for (size_t i = 0; i < d->left_out.other_count; i++)
 		add_api_host(d, d->left_out.others[i], all);
@@ -347,7 +340,7 @@ static int check_other_apiservers(const struct without_settings *without, const 
 		add_api_host(d, metadata->cluster.others[i], all);
 	for (size_t k = 0, count = cluster_running_members(d, order); k < count; k++)
 		if (!after_restore_names(d, order[k], KUBE_APIS_BELOW, deadline_in(KNOCK_MS),
-					 &leases, &ignored))
+					 &leases, NO_ERR))
 			break;
 	for (size_t i = 0; i < leases.count; i++)
 		add_api_host(d,

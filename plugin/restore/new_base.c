@@ -1,9 +1,6 @@
 #include "plugin/restore/new_base.h"
 
 #include "base/file.h"
-#include "plugin/cli/output.h"
-
-#include <string.h>
 
 #define NEEDED "--at needs a snapshot from after this restore"
 

@@ -1,6 +1,5 @@
 #include "plugin/restore/plan.h"
 
-#include "base/tree.h"
 #include "cluster/database_files.h"
 #include "cluster/etcd_versions.h"
 #include "cluster/fingerprints.h"
@@ -8,14 +7,10 @@
 #include "cluster/signer_check.h"
 #include "kube/kube_api.h"
 #include "plugin/cli/open_at.h"
-#include "plugin/cli/output.h"
-#include "plugin/restore/missing_members.h"
 #include "plugin/restore/with_files.h"
 #include "steps/catch_up.h"
 #include "steps/run_state.h"
 #include "store/verify.h"
-
-#include <string.h>
 
 enum { FRONT_SLICE_MS = 3000, ASK_MS = 10 * 1000, OLD_DATA_MS = 60 * 1000, BUMPS_MAX = 16 };
 
@@ -165,9 +160,8 @@ void plan_count_lost_changes(struct plan *plan, const struct discovery *discover
 
 	for (size_t i = 0; i < discovery->cluster.count && now > earlier + BUMP_MARGIN; i++) {
 		struct earlier_bumps own = { .count = 0 };
-		struct err ignored = ERR_INIT;
 		if (discovery->hosts[i].reached &&
-		    !fleet_run_on(discovery->fleet, i, read_bumps, &own, &ignored) &&
+		    !fleet_run_on(discovery->fleet, i, read_bumps, &own, NO_ERR) &&
 		    own.count > bumps.count)
 			bumps = own;
 	}
@@ -236,7 +230,6 @@ void plan_use_settings(const struct plan_settings *settings, struct plan *plan,
 {
 	const struct kube_settings *kube = settings->discover->kube;
 	const bool meant = !discovery->named_nodes || kube->kubeconfig || kube->context;
-	struct err ignored = ERR_INIT;
 
 	plan->ctx.etcdutl = settings->etcdutl;
 	plan->ctx.operator= run_operator(plan->arena);
@@ -246,7 +239,7 @@ void plan_use_settings(const struct plan_settings *settings, struct plan *plan,
 	plan->endpoint = meant || discover_fits_kubeconfig(kube, discovery) ? kube : NULL;
 	if (!meant)
 		return;
-	plan->front = kube_new(kube, &ignored);
+	plan->front = kube_new(kube, NO_ERR);
 	if (!plan->front)
 		return;
 	plan->front->cancel_fd = discovery->hosts[0].node.cancel_fd;

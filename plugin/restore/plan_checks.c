@@ -1,20 +1,13 @@
 /* plan_checks: the checks of the whole cluster before a restore.  Part of plan.h. */
 #include "plugin/restore/plan.h"
 
-#include "base/text.h"
 #include "cluster/cluster_uid.h"
-#include "cluster/discover.h"
 #include "cluster/etcd_versions.h"
 #include "cluster/fingerprints.h"
 #include "cluster/signer_check.h"
-#include "play/play.h"
-#include "plugin/cli/output.h"
-#include "plugin/restore/missing_members.h"
 #include "plugin/restore/plan_document.h"
 #include "plugin/restore/restart_kubelets.h"
 #include "plugin/restore/with_files.h"
-
-#include <string.h>
 
 static bool all_nodes_were_read(const struct discovery *discovery)
 {

@@ -1,15 +1,9 @@
 #include "plugin/restore/plan_document.h"
 
 #include "base/file.h"
-#include "base/text.h"
 #include "base/yaml.h"
-#include "plugin/cli/output.h"
-#include "run/preflight.h"
 
 #include <errno.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
 
 enum { PLAN_MAX = 256 * 1024 };
 

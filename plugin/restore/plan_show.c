@@ -7,7 +7,6 @@
 #include "cluster/other_etcd.h"
 #include "cluster/signer_check.h"
 #include "plugin/cli/open_at.h"
-#include "plugin/cli/output.h"
 
 const char *plan_no_answer(const struct discovery *discovery)
 {

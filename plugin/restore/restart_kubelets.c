@@ -1,10 +1,8 @@
 #include "plugin/restore/restart_kubelets.h"
 
-#include "base/mem.h"
 #include "plugin/cli/output.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum { LOGIN_MS = 15 * 1000, RESTART_MS = 60 * 1000 };
 

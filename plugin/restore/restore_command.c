@@ -4,9 +4,6 @@
 #include "plugin/cli/options.h"
 #include "plugin/restore/new_base.h"
 #include "plugin/restore/plan_document.h"
-#include "run/preflight.h"
-
-#include <string.h>
 
 /* A client dry run asks only the Kubernetes API. */
 static int plan_restore(struct operation_ctx *c, struct err *err)

@@ -8,7 +8,6 @@
 #include "service/park_manifest.h"
 #include "steps/repair.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 enum { PULL_MS = 10 * 60 * 1000 };

@@ -2,8 +2,6 @@
 
 #include "plugin/cli/prompt.h"
 
-#include <string.h>
-
 bool run_is_unfinished(const struct earlier_run *run)
 {
 	return !run->record || earlier_run_next(run) != NEXT_NOTHING;

@@ -1,13 +1,6 @@
 #include "plugin/run/find_run.h"
 
-#include "base/text.h"
 #include "cluster/earlier_nodes.h"
-#include "cluster/without.h"
-#include "plugin/cli/output.h"
-#include "service/probe.h"
-#include "steps/paths.h"
-
-#include <string.h>
 
 enum { ASK_MS = 30 * 1000 };
 
@@ -111,7 +104,7 @@ static bool narrow_search(struct discovery *discovery, const char *run, struct a
 		struct node *node = fleet_node(discovery->fleet, i);
 		struct run_state state;
 		if (!discovery->hosts[i].reached ||
-		    run_state_read(node, run, arena, deadline_in(ASK_MS), &state, &ERR_INIT) ||
+		    run_state_read(node, run, arena, deadline_in(ASK_MS), &state, NO_ERR) ||
 		    (!state.ctx.alone && !state.ctx.partial))
 			continue;
 		if (state.ctx.alone)

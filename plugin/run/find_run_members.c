@@ -1,12 +1,6 @@
 /* Whether an earlier run can go on with the members that are there now. */
 #include "plugin/run/find_run.h"
 
-#include "cluster/without.h"
-#include "plugin/cli/output.h"
-#include "plugin/restore/missing_members.h"
-
-#include <string.h>
-
 /* By its name; or by its peer URL: a member that was never started has no other name. */
 static bool is_without(const struct without_settings *without, const struct member *m)
 {
@@ -55,11 +49,10 @@ static const char *why_not_left_out(struct discovery *discovery, const struct ea
 
 struct cluster find_run_other_hosts(const struct earlier_run *earlier, struct arena *arena)
 {
-	struct err ignored = ERR_INIT;
 	struct cluster hosts;
 
 	if (!earlier->record->other_hosts ||
-	    cluster_read_initial(earlier->record->other_hosts, arena, &hosts, &ignored))
+	    cluster_read_initial(earlier->record->other_hosts, arena, &hosts, NO_ERR))
 		hosts.count = 0;
 	return hosts;
 }
@@ -69,11 +62,10 @@ void find_run_note_without(const struct without_settings *without, struct discov
 {
 	const char *names[WITHOUT_MAX];
 	struct cluster before, hosts = find_run_other_hosts(earlier, discovery->arena);
-	struct err ignored = ERR_INIT;
 
 	if (!earlier->record->ctx.initial_cluster ||
 	    cluster_read_initial(earlier->record->ctx.initial_cluster, discovery->arena, &before,
-				 &ignored))
+				 NO_ERR))
 		return;
 	for (size_t i = 0, count = without_list(without, discovery->arena, names); i < count; i++) {
 		const char *name = member_name(&before, names[i]);

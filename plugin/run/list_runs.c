@@ -1,10 +1,8 @@
 #include "plugin/run/list_runs.h"
 
-#include "service/probe.h"
 #include "steps/paths.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { ASK_MS = 60 * 1000 };
 

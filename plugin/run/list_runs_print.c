@@ -1,9 +1,5 @@
 #include "plugin/run/list_runs.h"
 
-#include "cluster/discover.h"
-#include "plugin/cli/output.h"
-#include "plugin/restore/plan.h"
-
 const char *list_runs_need(struct arena *arena, const struct found_run *run)
 {
 	const struct earlier_run *earlier = &run->earlier;

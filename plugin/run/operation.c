@@ -1,6 +1,5 @@
 #include "plugin/run/operation.h"
 
-#include "base/digest.h"
 #include "plugin/cli/profile.h"
 #include "plugin/cli/prompt.h"
 #include "plugin/restore/plan_document.h"
@@ -88,7 +87,7 @@ static int show_plan(const struct operation *operation, struct operation_ctx *c,
 	if (!refused && c->plan && !c->plan->ctx.alone && !c->plan->ctx.partial)
 		discover_log_warnings(c->view);
 	if (is_document && operation->document && (dry_run || c->is_needless))
-		return print_tree(operation->document(c), print->output, refused ? &ERR_INIT : err)
+		return print_tree(operation->document(c), print->output, refused ? NO_ERR : err)
 			       ? -1
 			       : refused;
 	if (!refused && operation->show)
@@ -155,7 +154,7 @@ int operation_finish(struct operation_ctx *c, int status, struct err *err)
 {
 	const struct plan *plan = c->plan;
 	struct journal *journal = journal_reopen(NULL, plan->ctx.cluster->name, plan->ctx.run,
-						 plan_header(plan), &ERR_INIT);
+						 plan_header(plan), NO_ERR);
 
 	if (tree_string(plan->own, "profile") && tree_get(plan->own, "nodes"))
 		profile_update_nodes(tree_string(plan->own, "profile"),
@@ -163,7 +162,7 @@ int operation_finish(struct operation_ctx *c, int status, struct err *err)
 	if (!status && !plan->ctx.quorum_lost && plan->operation->finish)
 		status = plan->operation->finish(c, err);
 	if (journal) /* without this line, a resume only does the same again */
-		journal_add(journal, "finish", NULL, NULL, NULL, &ERR_INIT);
+		journal_add(journal, "finish", NULL, NULL, NULL, NO_ERR);
 	journal_free(journal);
 	return status;
 }

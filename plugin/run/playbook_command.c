@@ -1,12 +1,7 @@
 /*
  * playbook: shows exactly the text that will run.
  */
-#include "base/buf.h"
-#include "base/mem.h"
-#include "play/playbook.h"
 #include "plugin/cli/options.h"
-
-#include <string.h>
 
 static int cmd_playbook(const struct options *opts, struct err *err)
 {

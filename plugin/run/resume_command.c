@@ -277,7 +277,7 @@ static int finish_ended_run(struct operation_ctx *c, struct earlier_run *earlier
 	find_run_show(c->view, earlier);
 	if (tree_get(earlier->journal.header, "own") && !earlier->journal.finished &&
 	    journal_use(NULL, earlier->run) == JOURNAL_IDLE &&
-	    !find_run_context(&c->opts->run, c->plan, c->view, earlier, &c->book, &ERR_INIT)) {
+	    !find_run_context(&c->opts->run, c->plan, c->view, earlier, &c->book, NO_ERR)) {
 		print_notice("This run has finished on the nodes.  What follows it is done now.");
 		return operation_finish(c, 0, err);
 	}

@@ -2,7 +2,6 @@
  * rollback: puts the data from before an earlier run back on every member.
  */
 #include "plugin/restore/missing_members.h"
-#include "plugin/restore/plan_document.h"
 #include "plugin/run/choose_run.h"
 #include "plugin/run/find_run.h"
 #include "service/manifests.h"

@@ -1,17 +1,9 @@
 #include "plugin/run/run_playbook.h"
 
-#include "base/log.h"
-#include "cluster/discover.h"
-#include "plugin/cli/output.h"
 #include "plugin/cli/progress.h"
 #include "plugin/cli/prompt.h"
 #include "plugin/run/operation.h"
 #include "plugin/run/report/report.h"
-#include "run/preflight.h"
-#include "steps/run_state.h"
-#include "steps/step.h"
-
-#include <string.h>
 
 enum { CHECKS_VALID_MS = 60 * 1000 };
 /* A load balancer lets an API server in after some good checks, and a quick run has ended by then. */
@@ -150,12 +142,11 @@ static void say_left_out(const struct plan *plan, const struct discovery *discov
 static bool end_unready(struct play *play, const struct plan *plan, const struct err *why)
 {
 	const bool unready = why->code == ERR_KUBE || (why->code == ERR_ETCD && plan->type.unready);
-	struct err ignored = ERR_INIT;
 
 	if (!unready || plan->ctx.quorum_lost)
 		return false;
 	play->no_waiting = true;
-	return play_resume(play, true, &ignored) == PLAY_DONE;
+	return play_resume(play, true, NO_ERR) == PLAY_DONE;
 }
 
 static const char *unready_advice(const struct plan *plan)

@@ -2,7 +2,6 @@
  * runs: lists the runs, and removes the old data and the state files that one has kept.
  */
 #include "plugin/run/choose_run.h"
-#include "plugin/run/find_run.h"
 
 static void show_clean(struct operation_ctx *c)
 {

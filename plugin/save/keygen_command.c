@@ -4,8 +4,6 @@
 #include "plugin/cli/options.h"
 #include "snapshot/age/age_keyfile.h"
 
-#include <string.h>
-
 static int cmd_keygen(const struct options *opts, struct err *err)
 {
 	char recipient[AGE_RECIPIENT_TEXT];

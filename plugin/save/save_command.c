@@ -9,7 +9,6 @@
 
 #include <poll.h>
 #include <signal.h>
-#include <string.h>
 #include <unistd.h>
 
 enum { RETRY_FIRST_MS = 10 * 1000, RETRY_LAST_MS = 5 * 60 * 1000 };
@@ -217,7 +216,6 @@ static int save_once(const struct options *opts, const struct save_target *targe
 	scoped(discovery) struct discovery d = { .arena = NULL };
 	scoped(save_result) struct save_result saved = { .count = 0 };
 	struct prune_job job = { &opts->prune, &saved };
-	struct err ignored = ERR_INIT;
 
 	int failed = save_discover(&opts->discover, &d, err);
 	outcome->cluster = arena_strdup(outcome->arena, d.cluster.name);
@@ -226,7 +224,7 @@ static int save_once(const struct options *opts, const struct save_target *targe
 	failed = snapshot_save(target, &d, opts->discover.member, &saved, err);
 	if (failed && !saved.count)
 		offer_databases(opts, &d, err);
-	failed |= print_snapshots(opts, &saved, failed ? &ignored : err);
+	failed |= print_snapshots(opts, &saved, failed ? NO_ERR : err);
 	if (!failed && opts->save.prune)
 		failed = fleet_run_on(d.fleet, 0, prune_after_save, &job, err);
 	save_outcome_note(outcome, &saved, &opts->monitoring);

@@ -1,6 +1,5 @@
 #include "plugin/save/outcome.h"
 
-#include "base/log.h"
 #include "plugin/status/status.h"
 #include "store/last_drill.h"
 

@@ -2,10 +2,8 @@
 
 #include "base/json.h"
 #include "base/yaml.h"
-#include "plugin/cli/output.h"
 
 #include <ctype.h>
-#include <string.h>
 
 enum { REQUEST_MS = 30 * 1000, OBJECT_MAX = 256 * 1024 };
 
@@ -153,14 +151,13 @@ void apply_hint_leftovers(const struct schedule *s, struct kube *kube)
 					 s->namespace, s->name);
 	const char *wal = arena_printf(arena, "/apis/apps/v1/namespaces/%s/deployments/%s-archive",
 				       s->namespace, s->name);
-	struct err ignored = ERR_INIT;
 
-	if (!s->drill_cron && kube_get(kube, arena, drill, deadline_in(REQUEST_MS), &ignored))
+	if (!s->drill_cron && kube_get(kube, arena, drill, deadline_in(REQUEST_MS), NO_ERR))
 		print_notice(
 			"The drill CronJob of an earlier schedule still exists.  To remove it:\n"
 			"  kubectl delete cronjob,configmap -n %s %s-drill",
 			s->namespace, s->name);
-	if (!s->ships_wal && kube_get(kube, arena, wal, deadline_in(REQUEST_MS), &ignored))
+	if (!s->ships_wal && kube_get(kube, arena, wal, deadline_in(REQUEST_MS), NO_ERR))
 		print_notice("An earlier schedule still ships etcd's WAL.  To end that:\n"
 			     "  kubectl delete deployment -n %s %s-archive\n"
 			     "  kubectl etcd-backup archive --to %s --disable",

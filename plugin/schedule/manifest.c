@@ -1,11 +1,9 @@
 #include "plugin/schedule/manifest.h"
 #include "pki/pki_host.h"
 
-#include "kube/static_pod.h"
 #include "pki/pod_needs.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define CONTROL_PLANE "node-role.kubernetes.io/control-plane"
 

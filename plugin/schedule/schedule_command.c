@@ -1,16 +1,12 @@
 /*
  * schedule: prints what makes regular saves: a CronJob, or systemd units.
  */
-#include "base/mem.h"
-#include "node/node.h"
 #include "plugin/cli/options.h"
 #include "plugin/schedule/apply.h"
 #include "plugin/schedule/manifest.h"
 #include "plugin/schedule/times.h"
 #include "plugin/schedule/units.h"
 #include "plugin/schedule/warn_keys.h"
-
-#include <string.h>
 
 /* Adds the table's string and bool flags that are set, as --name=value. */
 static void add_flags(struct template_value *value, struct arena *arena, const struct options *opts,

@@ -1,8 +1,5 @@
 #include "plugin/schedule/template.h"
 
-#include <stdbool.h>
-#include <string.h>
-
 void template_add(struct template_value *value, const char *item)
 {
 	if (item && value->count < TEMPLATE_ITEMS_MAX)

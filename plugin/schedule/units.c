@@ -1,6 +1,5 @@
 #include "plugin/schedule/units.h"
 
-#include <string.h>
 #include <unistd.h>
 
 #define UNITS "/etc/systemd/system/"

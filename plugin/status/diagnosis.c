@@ -1,8 +1,6 @@
 /* The table of rules is at the end.  docs/recover.md says the same in words. */
 #include "plugin/status/diagnosis.h"
 
-#include "base/text.h"
-
 #define US "kubectl etcd-backup "
 
 /* Sets of member states. */

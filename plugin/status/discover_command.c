@@ -1,7 +1,6 @@
 /*
  * discover: shows the members and where their data is.
  */
-#include "cluster/discover.h"
 #include "cluster/member_state.h"
 #include "plugin/cli/options.h"
 

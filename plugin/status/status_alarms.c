@@ -4,7 +4,6 @@
 #include "cluster/other_etcd.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum { DAY = 24 * 3600 };
 

@@ -3,7 +3,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "plugin/status/status.h"
-#include "service/probe.h"
 #include "steps/paths.h"
 #include "wal/directory.h"
 #include "wal/reader.h"

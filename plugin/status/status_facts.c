@@ -1,7 +1,6 @@
 /* status_facts: reduces what discover() and status_ask() have found to the facts of diagnosis.h. */
 #include "plugin/status/status.h"
 
-#include "cluster/member_state.h"
 #include "play/journal.h"
 
 static bool cluster_has_node(const struct cluster *cluster, const char *name)

@@ -127,8 +127,7 @@ static int read_store(const struct status_settings *settings, struct discovery *
 static int ask_endpoint(const struct kube_settings *settings, uint64_t patience_ms, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	struct err ignored = ERR_INIT;
-	scoped(kube) struct kube *kube = kube_new(settings, &ignored);
+	scoped(kube) struct kube *kube = kube_new(settings, NO_ERR);
 
 	return !kube || kube_pods(kube, arena, "component=etcd", deadline_in(patience_ms), err)
 		       ? 0
@@ -216,7 +215,6 @@ static int read_with_quorum(struct node *node, void *arg, struct err *err)
 /* A member names its leader for a second or two after the quorum is lost.  So a minority must prove it. */
 static void confirm_leader(struct discovery *d)
 {
-	struct err ignored = ERR_INIT;
 	size_t count = 0, last = 0;
 
 	for (size_t i = 0; i < d->cluster.count; i++)
@@ -225,7 +223,7 @@ static void confirm_leader(struct discovery *d)
 			last = i;
 		}
 	if (count && 2 * count <= d->cluster.count + d->left_out.count &&
-	    fleet_run_on(d->fleet, last, read_with_quorum, d, &ignored))
+	    fleet_run_on(d->fleet, last, read_with_quorum, d, NO_ERR))
 		discover_refresh(d);
 }
 

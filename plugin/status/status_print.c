@@ -1,7 +1,6 @@
 #include "plugin/status/status_print.h"
 
 #include "plugin/catalog/list_print.h"
-#include "plugin/cli/output.h"
 
 static struct tree *host_tree(struct arena *arena, const struct status *s, size_t i)
 {

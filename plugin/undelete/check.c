@@ -137,9 +137,8 @@ static bool is_undecryptable(struct undelete *u, const struct item *item)
 					*item->id.namespace_ ? "/namespaces/" : "",
 					item->id.namespace_, item->id.resource, item->id.name);
 	scoped(http_answer) struct http_answer answer = { 0 };
-	struct err ignored = ERR_INIT;
 
-	return !kube_do(u->api, path, NULL, deadline_in(UNDELETE_ASK_MS), &answer, &ignored) &&
+	return !kube_do(u->api, path, NULL, deadline_in(UNDELETE_ASK_MS), &answer, NO_ERR) &&
 	       api_cannot_decrypt(answer.status, buf_str(&answer.body));
 }
 

@@ -130,12 +130,11 @@ static const struct tree *ask_served(struct undelete *u, const struct cluster_st
 	for (size_t i = 0; i < u->items.count; i++) {
 		const struct item *item = u->items.list[i];
 		const char *path = item->chosen ? item_version_path(item, state) : NULL;
-		struct err ignored = ERR_INIT;
 		if (path && !tree_get(served, path))
 			tree_set_bool(u->arena, served, path,
 				      kube_get(u->api, u->now_arena,
 					       arena_printf(u->arena, "%s?limit=1", path),
-					       deadline_in(UNDELETE_ASK_MS), &ignored));
+					       deadline_in(UNDELETE_ASK_MS), NO_ERR));
 	}
 	return served;
 }

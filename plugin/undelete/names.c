@@ -1,7 +1,5 @@
 #include "plugin/undelete/plan.h"
 
-#include "db/object_name.h"
-
 bool object_id_of(struct arena *arena, const char *prefix, const char *key, struct object_id *out)
 {
 	struct object_name name;

@@ -4,7 +4,6 @@
  */
 #include "plugin/undelete/undelete.h"
 
-#include "base/digest.h"
 #include "base/json.h"
 #include "plugin/cli/progress.h"
 #include "plugin/restore/plan.h"

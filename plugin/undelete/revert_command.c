@@ -3,7 +3,6 @@
  */
 #include "kube/object_diff.h"
 #include "plugin/cli/options.h"
-#include "plugin/cli/prompt.h"
 #include "plugin/history/history_diff.h"
 #include "plugin/undelete/revert.h"
 #include "plugin/undelete/undelete.h"
@@ -170,7 +169,7 @@ static int apply_revert(struct operation_ctx *c, struct err *err)
 		return -1;
 	/* The exit status is about the cluster, and not about stdout. */
 	if (output_is_document(c->opts->print.output))
-		print_tree(describe_revert(c), c->opts->print.output, &ERR_INIT);
+		print_tree(describe_revert(c), c->opts->print.output, NO_ERR);
 	return 0;
 }
 

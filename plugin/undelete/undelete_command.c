@@ -4,7 +4,6 @@
 #include "plugin/undelete/undelete.h"
 
 #include "plugin/cli/options.h"
-#include "plugin/cli/prompt.h"
 
 static bool only_lists(const struct options *opts)
 {
@@ -83,7 +82,7 @@ static int apply_undelete(struct operation_ctx *c, struct err *err)
 	const int failed = undelete_put(u, err);
 	/* The exit status is about the cluster, and not about stdout. */
 	if (output_is_document(output) && (!failed || err->code == ERR_ALARM))
-		print_tree(describe_undelete(c), output, &ERR_INIT);
+		print_tree(describe_undelete(c), output, NO_ERR);
 	if (failed)
 		return -1;
 	(output_is_document(output) ? print_notice : print_line)(

@@ -12,7 +12,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -276,11 +275,10 @@ void ssh_close(struct ssh *ssh)
 	stop_keepalive(ssh);
 	ssh_tunnel_close(ssh);
 	if (ssh->session) {
-		struct err ignored = ERR_INIT;
 		long rc;
 		if (!ssh->broken) {
 			ssh->deadline = deadline_in(1000);
-			SSH(ssh, &ignored, rc,
+			SSH(ssh, NO_ERR, rc,
 			    libssh2_session_disconnect_ex(
 				    ssh->session, SSH_DISCONNECT_BY_APPLICATION, "done", ""));
 		}

@@ -1,8 +1,6 @@
 /* ssh_builtin: channels by libssh2. */
 #include "node/ssh/ssh_channel.h"
 
-#include <string.h>
-
 enum {
 	WINDOW = 2 * 1024 * 1024, /* bytes that sshd may send before we have read them */
 	PACKET = 32 * 1024,

@@ -1,7 +1,5 @@
 #include "node/ssh/ssh_channel.h"
 
-#include "base/mem.h"
-
 #include <stdlib.h>
 
 enum {

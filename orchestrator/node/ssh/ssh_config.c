@@ -13,8 +13,6 @@
 #include <ctype.h>
 #include <pwd.h>
 #include <stdlib.h>
-#include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 enum {

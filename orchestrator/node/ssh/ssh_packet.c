@@ -1,9 +1,5 @@
 #include "node/ssh/ssh_packet.h"
 
-#include "base/mem.h"
-
-#include <string.h>
-
 enum { STATUS_OK = 0, STATUS_EOF = 1, PACKET_MAX = 1024 * 1024 };
 
 void packet_add_number(struct ssh_sftp *sftp, uint64_t number, size_t bytes)

@@ -49,9 +49,7 @@ static int explain_exit(const struct ssh *ssh, const struct ssh_target *target, 
 
 static bool master_ends(struct ssh *ssh, uint64_t ms)
 {
-	struct err ignored = ERR_INIT;
-
-	return !child_wait(&ssh->proxy, deadline_in(ms), -1, &ignored);
+	return !child_wait(&ssh->proxy, deadline_in(ms), -1, NO_ERR);
 }
 
 int ssh_login_by_program(struct ssh *ssh, const struct ssh_target *target, struct err *err)
@@ -83,7 +81,6 @@ static int connection_lost(const struct ssh *ssh, struct err *err)
 static ssize_t program_read(struct ssh_channel *channel, int stream, void *out, size_t size,
 			    struct err *err)
 {
-	struct err ignored = ERR_INIT;
 	ssize_t n = read(stream ? channel->errors_fd : channel->fd, out, size);
 
 	if (n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR)))
@@ -91,7 +88,7 @@ static ssize_t program_read(struct ssh_channel *channel, int stream, void *out, 
 	if (stream)
 		return SSH_ENDED;
 	/* has only this channel ended, or is the master about to exit? */
-	child_wait(&channel->program, deadline_in(EXIT_MS), -1, &ignored);
+	child_wait(&channel->program, deadline_in(EXIT_MS), -1, NO_ERR);
 	return master_ends(channel->ssh, channel->program.status == SSH_ERROR ? EXIT_MS : 0)
 		       ? connection_lost(channel->ssh, err)
 		       : SSH_ENDED;

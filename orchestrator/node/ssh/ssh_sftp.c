@@ -85,11 +85,9 @@ struct ssh_sftp *ssh_sftp_open(struct ssh *ssh, uint64_t stall_ms, struct err *e
 
 void ssh_sftp_close(struct ssh_sftp *sftp)
 {
-	struct err ignored = ERR_INIT;
-
 	if (!sftp)
 		return;
-	SSH_CALL(sftp->ssh, deadline_in(CLOSE_MS), &ignored);
+	SSH_CALL(sftp->ssh, deadline_in(CLOSE_MS), NO_ERR);
 	ssh_channel_close(&sftp->channel);
 	buf_release(&sftp->request);
 	buf_release(&sftp->in);
@@ -281,17 +279,15 @@ int ssh_sftp_read(struct ssh_sftp_file *file, uint64_t size, char out[SSH_SFTP_C
 
 void ssh_sftp_file_close(struct ssh_sftp_file *file)
 {
-	struct err ignored = ERR_INIT;
-
 	if (!file)
 		return;
 	struct ssh_sftp *sftp = file->sftp;
 	const uint64_t stall_ms = sftp->stall_ms;
 	sftp->stall_ms = CLOSE_MS;
 	while (file->asked > file->taken)
-		await_oldest(file, &ignored);
+		await_oldest(file, NO_ERR);
 	begin_on(file, CLOSE, NULL);
-	packet_ask(sftp, STATUS, "cannot close the file", &ignored);
+	packet_ask(sftp, STATUS, "cannot close the file", NO_ERR);
 	sftp->stall_ms = stall_ms;
 	buf_release(&file->handle);
 	buf_release(&file->unsent);

@@ -5,7 +5,6 @@
 #include "base/mem.h"
 #include "snapshot/age/age_bech32.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -3,8 +3,6 @@
 #include "store/s3/s3_xml.h"
 #include "store/store.h"
 
-#include <string.h>
-
 #define LOWER_CASE "abcdefghijklmnopqrstuvwxyz"
 #define PLACE_CHARACTERS LOWER_CASE "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:[]/"
 #define QUERY_CHARACTERS PLACE_CHARACTERS "%&=+,~"

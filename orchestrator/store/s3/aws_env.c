@@ -1,12 +1,10 @@
 #include "store/s3/aws_env.h"
 
-#include "base/buf.h"
 #include "base/file.h"
 #include "base/proc.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <string.h>
 
 enum { PROCESS_MS = 60 * 1000, PROCESS_OUTPUT_MAX = 64 * 1024, KEY_MAX = 16 * 1024 };
 

@@ -5,10 +5,7 @@
  */
 #include "store/s3/aws_env.h"
 
-#include "base/text.h"
 #include "base/tree.h"
-
-#include <string.h>
 
 enum { COMMAND_MAX = 4096 };
 

@@ -4,13 +4,10 @@
 #include "base/file.h"
 #include "base/http.h"
 #include "base/json.h"
-#include "base/text.h"
 #include "store/s3/s3_xml.h"
 #include "store/s3/sigv4.h"
 
 #include <stdlib.h>
-#include <string.h>
-#include <strings.h>
 
 enum {
 	ANSWER_MAX = 64 * 1024,
@@ -58,8 +55,7 @@ bool aws_keys_parse(struct arena *arena, const char *text, size_t len, bool vers
 		    struct aws_keys *out)
 {
 	struct arena *parsed = arena_new();
-	struct err ignored = ERR_INIT;
-	const struct tree *tree = json_parse(parsed, text, len, ANSWER_MAX, &ignored);
+	const struct tree *tree = json_parse(parsed, text, len, ANSWER_MAX, NO_ERR);
 	const char *id = tree_string(tree, "AccessKeyId");
 	const char *secret = tree_string(tree, "SecretAccessKey");
 	const char *token = tree_string(tree, "Token");

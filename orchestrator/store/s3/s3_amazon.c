@@ -8,8 +8,6 @@
 #include "base/log.h"
 #include "store/s3/sigv4.h"
 
-#include <string.h>
-
 enum { SKEW_SECONDS = 300 };
 
 static int sign_request(const struct s3 *s3, const struct s3_call *call, struct s3_message *message,

@@ -3,13 +3,11 @@
 #include "base/base64.h"
 #include "base/digest.h"
 #include "base/log.h"
-#include "base/text.h"
 #include "store/s3/sigv4.h"
 
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { ATTEMPTS = 5, BACK_OFF_MS = 200, STALL_MS = 60 * 1000, POLL_MS = 100, URL_MAX = 16 * 1024 };
 enum { LONGEST_MS = 24 * 3600 * 1000 };

@@ -1,14 +1,12 @@
 /* The only file that includes expat. */
 #include "store/s3/s3_xml.h"
 
-#include "base/text.h"
 #include "base/tree.h"
 #include "store/store.h"
 
 #include <expat.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
 enum { DEPTH_MAX = 8, ELEMENTS_MAX = 64 * 1024, TEXT_MAX = 8 * 1024 };
@@ -348,8 +346,7 @@ int s3_xml_complete(const char *text, size_t len, struct s3_refusal *refusal, st
 void s3_xml_error(const char *text, size_t len, struct s3_refusal *out)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	struct err ignored = ERR_INIT;
-	const struct tree *root = len ? parse_xml(arena, text, len, &ignored) : NULL;
+	const struct tree *root = len ? parse_xml(arena, text, len, NO_ERR) : NULL;
 
 	read_refusal(root && is_error(root) ? root : NULL, out);
 }
@@ -380,8 +377,7 @@ int s3_xml_sts_keys(struct arena *arena, const char *text, size_t len, struct aw
 void s3_xml_sts_error(const char *text, size_t len, char *out, size_t size)
 {
 	struct arena *arena = arena_new();
-	struct err ignored = ERR_INIT;
-	const struct tree *root = len ? parse_xml(arena, text, len, &ignored) : NULL;
+	const struct tree *root = len ? parse_xml(arena, text, len, NO_ERR) : NULL;
 	const struct tree *error = tree_get(root, "Error");
 	const char *code = tree_string(error, "Code"), *message = tree_string(error, "Message");
 
@@ -432,8 +428,7 @@ int s3_xml_write_delete(const char *prefix, const char *const names[], size_t co
 bool s3_xml_all_deleted(const char *text, size_t len)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	struct err ignored = ERR_INIT;
-	const struct tree *root = len ? parse_xml(arena, text, len, &ignored) : NULL;
+	const struct tree *root = len ? parse_xml(arena, text, len, NO_ERR) : NULL;
 
 	return root && text_same(root->key, "DeleteResult") && !tree_get(root, "Error");
 }

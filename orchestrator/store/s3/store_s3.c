@@ -8,7 +8,6 @@
 #include "store/s3/sigv4.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { PREFIX_MAX = 512, QUERY_MAX = 32 * 1024, PAGES_MAX = 4096, RESUMES_MAX = 3 };
 
@@ -429,14 +428,13 @@ static bool store_s3_remove_batch(void *impl, const char *const names[], size_t 
 	struct store_s3 *store = impl;
 	scoped(buf) struct buf body = BUF_INIT(S3_XML_MAX);
 	scoped(s3_answer) struct s3_answer answer = { .sent = 0 };
-	struct err ignored = ERR_INIT;
 
 	if (store->version_at || s3_xml_write_delete(store->prefix, names, count, &body))
 		return false;
 	const struct s3_call call = {
 		.method = "POST", .query = S3_DELETE_QUERY, .body = body.data, .body_len = body.len
 	};
-	return !s3_do(&store->s3, &call, &answer, &ignored) &&
+	return !s3_do(&store->s3, &call, &answer, NO_ERR) &&
 	       s3_xml_all_deleted(answer.http.body.data, answer.http.body.len);
 }
 

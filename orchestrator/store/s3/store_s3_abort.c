@@ -8,7 +8,6 @@
 #include "store/s3/sigv4.h"
 
 #include <ctype.h>
-#include <string.h>
 
 void store_s3_abort(const struct s3 *s3, const char *key, const char *upload_id)
 {

@@ -11,7 +11,6 @@
 #include "store/s3/sigv4.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { PARTS_MAX = 10000 };
 enum { CLEANUP_MS = 10 * 1000, CLEANUP_ATTEMPTS = 3, HEADERS_MAX = 8 };
@@ -439,12 +438,11 @@ void store_s3_put_stop(void *impl)
 void store_s3_put_free(void *impl)
 {
 	struct s3_put *put = impl;
-	struct err ignored = ERR_INIT;
 
 	if (put->in_flight)
 		store_s3_put_stop(put);
 	for (size_t i = 0; i < S3_SLOTS; i++) {
-		join_part(put, &put->slots[i], &ignored);
+		join_part(put, &put->slots[i], NO_ERR);
 		mem_unmap(put->slots[i].data, put->store->part_size);
 	}
 	if (!put->done)

@@ -8,7 +8,6 @@
 #include "store/s3/sigv4.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { QUERY_MAX = 32 * 1024, PAGES_MAX = 100000 };
 

@@ -6,10 +6,8 @@
 #include "store/sftp/store_sftp.h"
 
 #include "base/log.h"
-#include "base/mem.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum {
 	STALL_MS = 60 * 1000,
@@ -50,11 +48,10 @@ struct sftp_link *sftp_connect(const struct sftp_store *store, int cancel_fd, ui
 
 static bool is_session_alive(struct sftp_link *link)
 {
-	struct err ignored = ERR_INIT;
 	struct ssh_sftp_info info;
 
 	if (!ssh_broken(link->ssh) && now_ms() - link->used > IDLE_MS)
-		ssh_sftp_stat(link->sftp, ".", &info, &ignored);
+		ssh_sftp_stat(link->sftp, ".", &info, NO_ERR);
 	return !ssh_broken(link->ssh);
 }
 

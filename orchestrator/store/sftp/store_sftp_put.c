@@ -88,17 +88,16 @@ static void remove_stale_parts(struct sftp_put *put, struct ssh_sftp *sftp)
 	const struct sftp_store *store = put->store;
 	struct stale_parts stale = { .count = 0 };
 	struct ssh_sftp_info ours;
-	struct err ignored = ERR_INIT;
 
 	put->store->cleaned = true;
 	/* Our new file gives the server's current time. */
-	if (ssh_sftp_stat(sftp, put->part, &ours, &ignored))
+	if (ssh_sftp_stat(sftp, put->part, &ours, NO_ERR))
 		return;
 	stale.now = ours.at;
-	int failed = ssh_sftp_list(sftp, store->url.path, collect_stale_part, &stale, &ignored);
+	int failed = ssh_sftp_list(sftp, store->url.path, collect_stale_part, &stale, NO_ERR);
 	for (size_t i = 0; i < stale.count; i++) {
 		scoped(mem) char *path = sftp_path_in(store, stale.names[i]);
-		failed = failed || ssh_sftp_unlink(sftp, path, &ignored);
+		failed = failed || ssh_sftp_unlink(sftp, path, NO_ERR);
 		log_at(1, "%s: %s, left by a run that was killed, %s", store->label, stale.names[i],
 		       failed ? "cannot be removed" : "was removed");
 		free(stale.names[i]);
@@ -146,14 +145,13 @@ static void undo_put(struct sftp_put *put, struct ssh_sftp *sftp)
 void sftp_put_free(void *arg)
 {
 	struct sftp_put *put = arg;
-	struct err ignored = ERR_INIT;
 
 	ssh_sftp_file_close(put->file);
 	if (put->created && !put->done) {
 		if (!ssh_broken(put->link->ssh))
 			undo_put(put, put->link->sftp);
 		if (ssh_broken(put->link->ssh)) { /* the cleanup is short, so it ignores Ctrl-C */
-			struct sftp_link *link = sftp_connect(put->store, -1, CLEANUP_MS, &ignored);
+			struct sftp_link *link = sftp_connect(put->store, -1, CLEANUP_MS, NO_ERR);
 			if (link)
 				undo_put(put, link->sftp);
 			sftp_link_release(link);
@@ -187,14 +185,13 @@ void *sftp_put_begin(void *impl, const char *name, bool replaces, struct err *er
 static int write_failed(struct sftp_put *put, struct err *err)
 {
 	struct ssh_sftp *sftp = put->link->sftp;
-	struct err ignored = ERR_INIT;
 	uint64_t free_bytes = UINT64_MAX;
 
 	if (err->code != ERR_REMOTE)
 		return sftp_set_error(put->store, put->name, err);
 	bool full = ssh_sftp_answer(sftp) == SSH_SFTP_FULL;
 	if (!full && ssh_sftp_answer(sftp) == SSH_SFTP_REFUSED &&
-	    !ssh_sftp_room(sftp, put->store->url.path, &free_bytes, &ignored))
+	    !ssh_sftp_room(sftp, put->store->url.path, &free_bytes, NO_ERR))
 		full = free_bytes < FULL_BELOW;
 	if (full)
 		err_set(err, ERR_STORE,

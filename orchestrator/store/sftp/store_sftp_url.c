@@ -1,9 +1,6 @@
 #include "store/sftp/store_sftp.h"
 
-#include "base/mem.h"
-
 #include <stdlib.h>
-#include <string.h>
 
 static int refuse_url(const char *url, const char *why, struct err *err)
 {

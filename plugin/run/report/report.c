@@ -2,8 +2,6 @@
 
 #include "plugin/cli/version.h"
 
-#include <string.h>
-
 static const char *const outcome_words[] = { [PLAY_DONE] = "done",
 					     [PLAY_UNTOUCHED] = "untouched",
 					     [PLAY_UNDONE] = "undone",

@@ -1,10 +1,6 @@
 /* Each entry describes what a step checks.  Update the entry when you change the step. */
 #include "plugin/run/report/report.h"
 
-#include "base/text.h"
-
-#include <string.h>
-
 struct step_check {
 	const char *step;
 	bool undo;

@@ -1,15 +1,11 @@
 #include "plugin/run/report/report.h"
 
-#include "base/buf.h"
 #include "base/file.h"
 #include "base/json.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "plugin/cli/output.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

@@ -1,10 +1,7 @@
 #include "plugin/run/report/report.h"
 
-#include "plugin/run/report/html.h"
-
 #include <ctype.h>
 #include <stdio.h>
-#include <string.h>
 
 extern const char text_report_css[]; /* generated from report.css by the Makefile */
 

@@ -1,7 +1,6 @@
 #include "plugin/run/report/report.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum {
 	HEAD = 46, /* above the first lane: room for two lines of text */

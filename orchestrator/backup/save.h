@@ -56,7 +56,9 @@ struct saved_snapshot {
 	struct store *store;    /* still open; NULL: it went to standard output */
 };
 
-/* What a save has left in the store.  It starts as zeros, must not move, and borrows the cluster. */
+/*
+ * What a save has left in the store.  It starts as zeros, must not move, and borrows the cluster.
+ */
 struct save_result {
 	struct saved_snapshot snapshots[CLUSTER_MEMBERS_MAX]; /* one, unless all_members is set */
 	size_t count;
@@ -83,8 +85,8 @@ int save_refuse_rehearsal(const struct discovery *cluster, struct err *err);
  *
  * -1: something that was asked for is missing.  Snapshots in *out are complete all the same: the
  * error is then about another member, the control plane's files, or reading the snapshot back.
- * UNSAFE (no member is fit; a rehearsal), CORRUPT (damaged, or the members differ), CANCELLED, or the error of a
- * node or of the store.
+ * UNSAFE (no member is fit; a rehearsal), CORRUPT (damaged, or the members differ), CANCELLED, or
+ * the error of a node or of the store.
  */
 int snapshot_save(const struct save_target *target, struct discovery *cluster, const char *member,
 		  struct save_result *out, struct err *err);

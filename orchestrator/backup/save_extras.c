@@ -207,8 +207,9 @@ void save_extras_fill(const struct save_extras *extras, struct discovery *found,
 }
 
 /*
- * The names in the stream may include keys that were dropped properly.  Only if that could matter is
- * each value read again.  A CronJob may not read the configuration, but one key alone is surely in use.
+ * The names in the stream may include keys that were dropped properly.  Only if that could matter
+ * is each value read again.  A CronJob may not read the configuration, but one key alone is surely
+ * in use.
  */
 int save_find_needed_keys(struct save *save, size_t member, struct err *err)
 {

@@ -31,14 +31,18 @@ int save_object_open(struct save_object *object, struct save_target *target,
 		     struct err *err);
 void save_object_release(struct save_object *object);
 
-/* After a failure: removes what was stored without a metadata file.  Warns of what cannot be removed. */
+/*
+ * After a failure: removes what was stored without a metadata file.  Warns of what cannot be
+ * removed.
+ */
 void save_object_remove(struct save_object *object);
 void save_object_remove_pki(struct save_object *object); /* only the control plane's files */
 
 /*
- * Sets metadata->previous to the newest snapshot of the cluster in `own`, if any.  Reads metadata files,
- * because other clusters may have the same name.  If there is none, *former names the newest from
- * before the cluster started over (see clusters_replaced), if any.  -1: the store cannot be listed.
+ * Sets metadata->previous to the newest snapshot of the cluster in `own`, if any.  Reads metadata
+ * files, because other clusters may have the same name.  If there is none, *former names the newest
+ * from before the cluster started over (see clusters_replaced), if any.  -1: the store cannot be
+ * listed.
  */
 int save_target_previous(struct save_target *target, struct store *store,
 			 const struct metadata *own, struct metadata *metadata, const char **former,
@@ -124,8 +128,8 @@ struct save {
 size_t save_at(const struct save *save, enum save_stage stage, bool which[]);
 
 /*
- * In save_extras.c: sets the part's needed_keys, after its stream has ended, and warns of one that the
- * API servers lack.  -1: CANCELLED.
+ * In save_extras.c: sets the part's needed_keys, after its stream has ended, and warns of one that
+ * the API servers lack.  -1: CANCELLED.
  */
 int save_find_needed_keys(struct save *save, size_t member, struct err *err);
 
@@ -165,8 +169,8 @@ void save_fill_metadata(struct save *save, size_t member);
 int save_check_metadata(struct save *save, size_t member, struct err *err);
 
 /*
- * Lists the members for a metadata file.  A member whose node could not be read is described from etcd's
- * member list, or failing that from the Kubernetes API.  Strings belong to `found`.
+ * Lists the members for a metadata file.  A member whose node could not be read is described from
+ * etcd's member list, or failing that from the Kubernetes API.  Strings belong to `found`.
  */
 void save_metadata_members(const struct discovery *found, struct cluster *out);
 
@@ -183,8 +187,8 @@ enum save_proof {
 /*
  * How thoroughly to verify a stored snapshot.  With --prune or --compare it is always read back; by
  * default only if it is local and below 2 GiB.  SAVE_PROVE_ALL needs the keys and, without those
- * flags, a snapshot that needs at most 256 MiB of memory.  If it does not fit into `room`, the bytes
- * of free memory, SAVE_PROVE_STREAM takes its place.
+ * flags, a snapshot that needs at most 256 MiB of memory.  If it does not fit into `room`, the
+ * bytes of free memory, SAVE_PROVE_STREAM takes its place.
  */
 enum save_proof save_proof(const struct save_settings *settings, const struct save_target *target,
 			   uint64_t db_size, uint64_t room);
@@ -213,5 +217,7 @@ struct save *save_result_begin(struct save_result *out, const struct save_target
 /* Adds the complete parts of out->run to out->snapshots. */
 void save_result_fill(struct save_result *out);
 
-/* Begins the part's object, and the encoder that writes to it.  -1: as store_put and encoder_init. */
+/*
+ * Begins the part's object, and the encoder that writes to it.  -1: as store_put and encoder_init.
+ */
 int save_open_encoder(const struct save *save, struct save_part *part, struct err *err);

@@ -304,7 +304,10 @@ static bool is_new_directory(struct store *store)
 	return store_stat(store, "none.json", &object, &missing, NO_ERR) && missing;
 }
 
-/* A missing link matters: `list --check` follows the chain of metadata files to find lost snapshots. */
+/*
+ * A missing link matters: `list --check` follows the chain of metadata files to find lost
+ * snapshots.
+ */
 static void warn_no_previous(const char *name, const char *why)
 {
 	log_at(0, "cannot link to %s as the previous snapshot: its metadata cannot be read: %s",

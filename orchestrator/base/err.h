@@ -44,7 +44,8 @@ enum err_cause {
 	CAUSE_NONE,
 	/*
 	 * The host did not take the connection.  With TIMEOUT nothing answered at all, and the host
-	 * counts as switched off.  So never set it once the host has answered, nor for a bad setting.
+	 * counts as switched off.  So never set it once the host has answered, nor for a bad
+	 * setting.
 	 */
 	CAUSE_UNREACHABLE,
 	/* A connection broke or stalled, or a name server or proxy failed.  The host may be on. */

@@ -45,8 +45,8 @@ int file_sync_dir(const char *path);
 int file_make_parents(const char *path, struct err *err);
 
 /*
- * Writes a file atomically and durably.  An existing one must be writable, and keeps its mode and the
- * symbolic links to it; a new one gets mode 0600.  -1 with errno.
+ * Writes a file atomically and durably.  An existing one must be writable, and keeps its mode and
+ * the symbolic links to it; a new one gets mode 0600.  -1 with errno.
  */
 int file_replace(const char *path, const struct buf *text);
 
@@ -68,7 +68,7 @@ int file_socket(int domain);
 /* Makes a socket non-blocking and close-on-exec. Returns fd, which may be -1. */
 int file_nonblocking(int fd);
 
-/* The path as a later process needs it, in the arena or borrowed.  NULL and URLs stay as they are. */
+/* The path for a later process, in the arena or borrowed.  NULL and URLs stay as they are. */
 const char *file_absolute(struct arena *arena, const char *path);
 /* The same; but NULL for a descriptor of this process, such as /dev/fd/3. */
 const char *file_lasting(struct arena *arena, const char *path);

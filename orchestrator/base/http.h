@@ -65,7 +65,8 @@ struct http_request {
 	uint64_t stall_ms;                  /* fail after this long without traffic; 0: never */
 	/*
 	 * While the TCP and TLS handshakes hang, opens another connection after this long, twice at
-	 * most.  The request is sent only on the first that gets ready.  0: never.  Not with a carrier.
+	 * most.  The request is sent only on the first that gets ready.  0: never.  Not with a
+	 * carrier.
 	 */
 	uint64_t reconnect_ms;
 	int cancel_fd;              /* cancels the request when readable; -1: none */

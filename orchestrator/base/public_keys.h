@@ -6,7 +6,7 @@
 #include "base/mem.h"
 
 /*
- * The SHA-256 (of the DER form, in hex) of the public key of each certificate, public key and private
- * key in a PEM text, separated by spaces, in the arena.  NULL: it has none, or is NULL.
+ * The SHA-256 (of the DER form, in hex) of the public key of each certificate, public key and
+ * private key in a PEM text, separated by spaces, in the arena.  NULL: it has none, or is NULL.
  */
 const char *public_keys_of(struct arena *arena, const char *pem);

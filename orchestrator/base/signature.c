@@ -156,7 +156,7 @@ static bool is_signed_by(EVP_PKEY *key, const struct buf *data, const struct buf
 int signature_check(const char *chain, const struct buf *data, const struct buf *signature,
 		    struct arena *arena, struct signer *out)
 {
-	/* Parsing a chain takes far longer than a check, and thousands of segments have the same. */
+	/* Parsing a chain takes far longer than a check, and many segments share one chain. */
 	static struct checked_chain last;
 	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 

@@ -25,8 +25,8 @@ struct signer {
 int signature_chain(const struct certificate *by, struct buf *out, struct err *err);
 
 /*
- * Finds the certificate among `cas` that has issued the first one of `cert`, both in PEM, and writes
- * its fingerprint.  -1: none of them has.
+ * Finds the certificate among `cas` that has issued the first one of `cert`, both in PEM, and
+ * writes its fingerprint.  -1: none of them has.
  */
 int signature_issuer(const char *cert, const char *cas, char out[SHA256_TEXT]);
 

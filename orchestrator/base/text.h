@@ -28,7 +28,9 @@ bool text_is_printable(const char *text);
 /* The last `c` in the first `len` bytes; NULL: there is none. */
 const char *text_last(const char *text, size_t len, char c);
 
-/* Whether the host of "host[:port][/path]" is the local machine's loopback; no resolver is asked. */
+/*
+ * Whether the host of "host[:port][/path]" is the local machine's loopback; no resolver is asked.
+ */
 bool text_is_loopback(const char *place);
 
 /* Whether a host, without brackets, is an IPv4 or IPv6 address rather than a name. */

@@ -70,7 +70,10 @@ void tree_set_id(struct arena *arena, struct tree *map, const char *key, uint64_
 void tree_set_time(struct arena *arena, struct tree *map, const char *key, uint64_t unix_seconds);
 /* Sets "kind" and "apiVersion", the first keys of every document that we write. */
 void tree_set_kind(struct arena *arena, struct tree *map, const char *kind);
-/* Adds `value` of another tree, whose children both then share.  A NULL adds nothing; a list has no key. */
+/*
+ * Adds `value` of another tree, whose children both then share.  A NULL adds nothing; a list has no
+ * key.
+ */
 void tree_set_shared(struct arena *arena, struct tree *map, const char *key,
 		     const struct tree *value);
 /* A new map that shares all entries of `map` (may be NULL) but those among `keys`: " uid name ". */

@@ -24,8 +24,8 @@ struct buf;
 int yaml_write(const struct tree *tree, struct buf *out, struct err *err);
 
 /*
- * Writes the map `target` into the empty `out`, as a change of the document `text`: comments stay, and
- * so do the lines of entries that are the same.  If the text is not in block style, it is all written
- * anew.  -1: as yaml_parse and yaml_write.
+ * Writes the map `target` into the empty `out`, as a change of the document `text`: comments stay,
+ * and so do the lines of entries that are the same.  If the text is not in block style, it is all
+ * written anew.  -1: as yaml_parse and yaml_write.
  */
 int yaml_update(const char *text, const struct tree *target, struct buf *out, struct err *err);

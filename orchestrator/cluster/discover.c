@@ -1,6 +1,6 @@
 /*
- * This file asks the members.  discover_nodes.c says where to look; discover_roles.c reads the hosts;
- * discover_checks.c compares the answers.
+ * This file asks the members.  discover_nodes.c says where to look; discover_roles.c reads the
+ * hosts; discover_checks.c compares the answers.
  */
 #include "cluster/discover.h"
 
@@ -285,7 +285,9 @@ static enum choice has_ca_of(const struct kube *kube, struct discovery *d, const
 	return certificate_fingerprints_share(*found, wanted) ? CHOICE_TRUE : CHOICE_FALSE;
 }
 
-/* Nodes taken from a metadata file or journal may belong to a different cluster with the same name. */
+/*
+ * Nodes taken from a metadata file or journal may belong to a different cluster with the same name.
+ */
 static int check_earlier_nodes(const struct discover_settings *settings, struct discovery *d,
 			       struct err *err)
 {

@@ -48,7 +48,8 @@ struct host {
 	bool no_member;      /* it does not have the role etcd */
 	bool lacks_api;      /* kubeadm has made it a control plane, but that manifest is missing */
 	bool unfinished_run; /* an unfinished run has moved one of the manifests away */
-	bool gets_other_image; /* its member has the image that a run will give it, not the one that runs */
+	/* its member has the image that a run will give it, not the one that runs */
+	bool gets_other_image;
 	struct apiserver api;        /* from the manifest */
 	struct err read_error;       /* why the manifests were not read; only with NEED_NOTHING */
 	uint64_t cluster_id;         /* as the member says; 0: not known */
@@ -78,7 +79,7 @@ struct host {
 	const char *last_words; /* the fatal line of an etcd that has ended; NULL: none */
 };
 
-/* What a caller of discover() cannot do without.  A host that may fail has a state, not an error. */
+/* What a caller of discover() needs.  A host that may fail has a state, and not an error. */
 enum cluster_need {
 	NEED_ALL_HOSTS,
 	NEED_REACHABLE_HOSTS, /* all that answer, and at least one */
@@ -104,7 +105,10 @@ struct discovery {
 	bool api_answered;  /* the Kubernetes API named the nodes */
 	bool earlier_nodes; /* the nodes come from a metadata file, the profile or a journal */
 
-	/* By host, see cluster_host().  The member of an unread host may have only node and address. */
+	/*
+	 * By host, see cluster_host().  The member of an unread host may have only node and
+	 * address.
+	 */
 	struct cluster cluster;
 	struct host hosts[CLUSTER_MEMBERS_MAX];
 	size_t node_count; /* with those that discover_keep_nodes() dropped */
@@ -135,8 +139,8 @@ struct discovery {
 /*
  * Finds the nodes, logs in to each, reads its manifests, and queries each member's status.  A
  * member that does not answer is not an error.  If the Kubernetes API is down, the nodes come from
- * `inventory` (may be NULL) or the profile, and must have the kubeconfig's CA (else UNSAFE).  Nodes of
- * another cluster than the profile's, and an API server that uses another etcd, are errors
+ * `inventory` (may be NULL) or the profile, and must have the kubeconfig's CA (else UNSAFE).  Nodes
+ * of another cluster than the profile's, and an API server that uses another etcd, are errors
  * (UNSAFE).  docs/discover.md lists the warnings.
  *
  * -1: *err is the error of the last failed node; the others have been printed.  Always call
@@ -181,7 +185,9 @@ void discover_assume_host(struct discovery *d, size_t host, struct host expected
 void discovery_release(struct discovery *discovery);
 #define discovery_scoped discovery_release
 
-/* Drops the nodes whose keep[] is false, and closes their sessions.  At least one member must stay. */
+/*
+ * Drops the nodes whose keep[] is false, and closes their sessions.  At least one member must stay.
+ */
 void discover_keep_nodes(struct discovery *discovery, const bool keep[]);
 
 /* Records a warning, ignoring duplicates. */
@@ -208,7 +214,8 @@ uint64_t discover_newest_revision(const struct discovery *d);
 /*
  * When kubeadm's first control-plane node loses its data, its etcd starts a new one-member cluster.
  * Detects this by comparing with `then`, the members in the snapshot's metadata, and discards the
- * live member lists.  Call it when the live revision is behind the snapshot's, or the cluster is emptied.
+ * live member lists.  Call it when the live revision is behind the snapshot's, or the cluster is
+ * emptied.
  */
 void discover_distrust_lists(struct discovery *d, struct cluster *before);
 

@@ -92,7 +92,10 @@ void discover_match_list(struct discovery *d, struct etcd_members *list)
 	for (struct etcd_member *m = list->list; m < list->list + list->count; m++)
 		for (size_t k = 0; k < d->cluster.count; k++) {
 			const struct member *own = &d->cluster.members[k];
-			/* the name, too: a wrong address in the manifest may lead to another node's member */
+			/*
+			 * the name, too: a wrong address in the manifest may lead to another node's
+			 * member
+			 */
 			if (!d->hosts[k].answers || d->hosts[k].status.member_id != m->id ||
 			    !text_same(own->name, m->name) ||
 			    cluster_same_urls(own->peer_url, m->peer_urls))

@@ -41,8 +41,8 @@ int discover_roles(struct discovery *d, const struct cluster *before, size_t fir
 		   struct cluster *pods, uint64_t end, struct err *err);
 
 /*
- * Adds the hosts of the API servers' --etcd-servers to `where`, unless the user or a metadata file has named
- * the members.  Returns whether it added any.
+ * Adds the hosts of the API servers' --etcd-servers to `where`, unless the user or a metadata file
+ * has named the members.  Returns whether it added any.
  */
 bool discover_add_etcd_hosts(const struct without_settings *without, const struct cluster *before,
 			     struct discovery *d, struct cluster *where);
@@ -70,7 +70,10 @@ bool discover_is_direct(const struct discover_settings *settings);
 int discover_direct(const struct discover_settings *settings, struct discovery *d,
 		    struct cluster *where, struct err *err);
 
-/* Copies the hosts from `where`, and gives the local API server to the one that is the local machine. */
+/*
+ * Copies the hosts from `where`, and gives the local API server to the one that is the local
+ * machine.
+ */
 int discover_direct_read(const struct discover_settings *settings, struct discovery *d,
 			 const struct cluster *where, struct err *err);
 
@@ -85,8 +88,8 @@ void discover_compare_pod(struct discovery *d, const struct member *manifest,
 
 /*
  * A member that answers on a node is that node's, whatever peer URL the list has for it: a restore
- * by hand often leaves http://localhost:2380 there.  Puts the manifest's URL into the list, by which
- * all else matches members, and notes the other in listed_peer_url.
+ * by hand often leaves http://localhost:2380 there.  Puts the manifest's URL into the list, by
+ * which all else matches members, and notes the other in listed_peer_url.
  */
 void discover_match_list(struct discovery *d, struct etcd_members *list);
 

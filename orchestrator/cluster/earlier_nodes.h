@@ -7,7 +7,10 @@
 #include "cluster/discover.h"
 #include "kube/kubeconfig.h"
 
-/* Whether a snapshot is of the kubeconfig's cluster: by the CAs if both are known, else by the names. */
+/*
+ * Whether a snapshot is of the kubeconfig's cluster: by the CAs if both are known, else by the
+ * names.
+ */
 bool metadata_fits_kubeconfig(const struct metadata *metadata, const struct kubeconfig *config);
 
 /*

@@ -21,8 +21,7 @@ static const struct {
 				      "restarted" },
 	[METADATA_TOKEN_KEY] = { "sa.pub",
 				 "tokens that one API server issued are not accepted by another",
-				 "ServiceAccount tokens issued before the change are not "
-				 "accepted, "
+				 "ServiceAccount tokens issued before the change are not accepted, "
 				 "including those in the snapshot's Secrets" },
 	[METADATA_ENCRYPTION] = { "the encryption provider configuration",
 				  "Secrets that one API server wrote may be unreadable for another",
@@ -301,8 +300,7 @@ int pki_fingerprints_refuse_recreated(struct err *err)
 {
 	err_set(err, ERR_UNSAFE,
 		"the CA on these nodes is not the cluster's, and has not issued the certificates "
-		"of "
-		"their kubelets: somebody has recreated it");
+		"of their kubelets: somebody has recreated it");
 	return err_hint(err, "to put the cluster's own back: kubectl etcd-backup repair files");
 }
 

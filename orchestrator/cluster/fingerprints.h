@@ -1,7 +1,7 @@
 /*
  * fingerprints: fingerprints of the files that a restored cluster needs besides etcd's data:
- * CAs, the key for ServiceAccount tokens, the encryption provider configuration.  A metadata file keeps
- * those of its time; a restore warns of what has changed since.
+ * CAs, the key for ServiceAccount tokens, the encryption provider configuration.  A metadata file
+ * keeps those of its time; a restore warns of what has changed since.
  */
 #pragma once
 
@@ -44,14 +44,16 @@ const char *pki_fingerprints_cluster_ca(struct discovery *d);
 
 /*
  * For nodes that seem to lack the CA `wanted` (may be NULL).  True if that says nothing about their
- * cluster: each has either that CA, or one that has not issued the certificate of its own kubelet, as
- * when kubeadm has recreated a deleted PKI.  Another cluster's kubelets fit its CA.
+ * cluster: each has either that CA, or one that has not issued the certificate of its own kubelet,
+ * as when kubeadm has recreated a deleted PKI.  Another cluster's kubelets fit its CA.
  */
 bool pki_fingerprints_were_recreated(struct discovery *d, const char *wanted);
 /* Sets the error (UNSAFE) for such nodes, and returns -1. */
 int pki_fingerprints_refuse_recreated(struct err *err);
 
-/* Reads all nodes' fingerprints, and adds a warning to d for each that differs from the metadata. */
+/*
+ * Reads all nodes' fingerprints, and adds a warning to d for each that differs from the metadata.
+ */
 void pki_fingerprints_compare(struct discovery *d, const struct metadata *before);
 
 /* Like pki_fingerprints_compare(), for fingerprints that were already read. */
@@ -59,8 +61,8 @@ void pki_fingerprints_evaluate(struct discovery *d, const struct pki_fingerprint
 			       const struct metadata *before);
 
 /*
- * What keeps the control plane's files of `before` from fitting the cluster that `now` describes: "the
- * cluster CA", "the version of Kubernetes" etc.  NULL: nothing that both know has changed.
+ * What keeps the control plane's files of `before` from fitting the cluster that `now` describes:
+ * "the cluster CA", "the version of Kubernetes" etc.  NULL: nothing that both know has changed.
  */
 const char *pki_fingerprints_changed(const struct metadata *now, const struct metadata *before);
 

@@ -31,8 +31,8 @@ enum choice known_cluster_fits(const struct known_cluster *known, const char *cl
 			       const char *etcd_ca);
 
 /*
- * Whether the known nodes are a better guess than those in the metadata of a snapshot that was taken
- * at that time (0: there is none).  `known` may be NULL, here and below.
+ * Whether the known nodes are a better guess than those in the metadata of a snapshot that was
+ * taken at that time (0: there is none).  `known` may be NULL, here and below.
  */
 bool known_cluster_is_newer(const struct known_cluster *known, uint64_t taken_at);
 

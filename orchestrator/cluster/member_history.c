@@ -5,7 +5,9 @@
 #include "steps/paths.h"
 #include "wal/reader.h"
 
-/* The entry of a new leader is empty, and alike in all histories.  So the reading starts earlier. */
+/*
+ * The entry of a new leader is empty, and alike in all histories.  So the reading starts earlier.
+ */
 enum { LEAD = 64 };
 
 static void reader_scoped(struct wal_reader **reader)

@@ -12,8 +12,9 @@
 enum { ASK_MS = 10 * 1000, STALL_MS = 60 * 1000 };
 
 /*
- * A link is slow if it does not carry PROBE_BYTES in PROBE_MS: 130 Mbit/s.  etcd's gzip, the slowest
- * compressor, does twice that.  Beginning again takes a moment, so the rest must take WORTH_MS.
+ * A link is slow if it does not carry PROBE_BYTES in PROBE_MS: 130 Mbit/s.  etcd's gzip, the
+ * slowest compressor, does twice that.  Beginning again takes a moment, so the rest must take
+ * WORTH_MS.
  */
 enum { PROBE_BYTES = 4 << 20, PROBE_MS = 250, WORTH_MS = 2000 };
 enum { GROWTH = 16 << 20 }; /* a compressed snapshot may have twice the size we know, and this */
@@ -227,7 +228,10 @@ static int try_ways(struct attempt *a, struct err *err)
 			a->sink_failed = true;
 			return -1;
 		}
-		/* The session may have been given up, and the job's deadline is too far for a login. */
+		/*
+		 * The session may have been given up, and the job's deadline is too far for a
+		 * login.
+		 */
 		if (node_open(s->node, deadline_sooner(job->deadline, STALL_MS), err))
 			return -1;
 	}

@@ -1,6 +1,6 @@
 /*
- * member_snapshot: streams a fresh snapshot out of one member.  On a slow link it is compressed on the
- * node; docs/save.md lists the ways.
+ * member_snapshot: streams a fresh snapshot out of one member.  On a slow link it is compressed on
+ * the node; docs/save.md lists the ways.
  */
 #pragma once
 

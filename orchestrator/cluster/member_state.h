@@ -28,7 +28,7 @@ enum member_state member_state(const struct host *host);
 /* The state in view of the other members, too: this may be MEMBER_REMOVED. */
 enum member_state cluster_member_state(const struct discovery *d, size_t host);
 
-/* The evidence for that state, as a sentence; NULL if the member serves.  It lives as long as `d`. */
+/* The evidence for that state, as a sentence that `d` owns; NULL if the member serves. */
 const char *cluster_member_evidence(const struct discovery *d, size_t host);
 
 /* Whether the line with which etcd has ended says that its WAL or its database is damaged. */
@@ -56,7 +56,8 @@ const char *cluster_find_stray(const struct discovery *d);
 
 /*
  * Writes the hosts of the members in the order in which to ask them: those that serve, those that
- * merely answer (the newest first), those that are down, and those that were removed.  Strays are left out.  Returns how many it has written.
+ * merely answer (the newest first), those that are down, and those that were removed.  Strays are
+ * left out.  Returns how many it has written.
  */
 size_t cluster_order_members(const struct discovery *d, size_t hosts[CLUSTER_MEMBERS_MAX]);
 

@@ -15,8 +15,9 @@ enum { WITHOUT_MAX = 64 };
 struct without_settings {
 	struct texts names;
 	bool assume_down;
-	bool offered;         /* hints may suggest --without */
-	bool names_unstarted; /* a name that etcd does not list may mean its member without a name */
+	bool offered; /* hints may suggest --without */
+	/* a name that etcd does not list may mean its member without a name */
+	bool names_unstarted;
 };
 
 /* Whether --without lists `name`.  False for NULL. */

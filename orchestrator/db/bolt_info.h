@@ -23,7 +23,9 @@ struct bolt_info {
  */
 int bolt_info(int fd, uint64_t db_size, struct bolt_info *out, struct err *err);
 
-/* Reads `len` bytes at `offset` into `to`; what lies past the file's end stays.  0, or -1 with err. */
+/*
+ * Reads `len` bytes at `offset` into `to`; what lies past the file's end stays.  0, or -1 with err.
+ */
 typedef int bolt_read_fn(void *arg, uint64_t offset, size_t len, uint8_t *to, struct err *err);
 
 /*

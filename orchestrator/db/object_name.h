@@ -34,8 +34,8 @@ bool object_prefix_of(struct bolt_slice key, char prefix[OBJECT_PREFIX_SIZE]);
 void object_resource_text(const struct object_name *name, char out[OBJECT_RESOURCE_TEXT]);
 
 /*
- * Whether kubectl would take `word` ("po", "Widget", "widgets.example.com") for that resource, judging
- * by the key alone: the API may be down, or the CRD gone.
+ * Whether kubectl would take `word` ("po", "Widget", "widgets.example.com") for that resource,
+ * judging by the key alone: the API may be down, or the CRD gone.
  */
 bool object_resource_is_called(const char *word, struct bolt_slice plural, struct bolt_slice group);
 

@@ -16,8 +16,8 @@ enum { CLUSTER_MEMBERS_MAX = 15 };
 
 /*
  * One member, from the settings of its service.  Strings live in the cluster's arena; NULL: not
- * given.  In a metadata file there may be members whose node was not read: they have only what etcd's list
- * of members says (metadata.h).
+ * given.  In a metadata file there may be members whose node was not read: they have only what
+ * etcd's list of members says (metadata.h).
  */
 struct member {
 	const char *name;           /* --name */

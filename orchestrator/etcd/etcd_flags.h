@@ -15,8 +15,9 @@ struct etcd_scratch {
 
 /*
  * Writes the flags and a NULL to `out`; returns their number.  Strings live in the arena.  The
- * member listens on listen_client or else client_url, and on listen_peer or else peer_url.  For https it uses the member's certificate files,
- * and clients need a certificate of the same CA.  It logs warnings only.
+ * member listens on listen_client or else client_url, and on listen_peer or else peer_url.  For
+ * https it uses the member's certificate files, and clients need a certificate of the same CA.  It
+ * logs warnings only.
  */
 size_t etcd_flags(struct arena *arena, const struct member *member,
 		  const struct etcd_scratch *scratch, const char *out[ETCD_FLAGS_MAX]);

@@ -6,7 +6,9 @@
 #include "etcd/etcd_api.h"
 #include "etcd/name_set.h"
 
-/* Where kube-apiserver keeps Nodes, the addresses of API servers and PVs, after the --etcd-prefix. */
+/*
+ * Where kube-apiserver keeps Nodes, the addresses of API servers and PVs, after the --etcd-prefix.
+ */
 #define KUBE_NODES_BELOW "/minions/"
 #define KUBE_APIS_BELOW "/masterleases/"
 #define KUBE_VOLUMES_BELOW "/persistentvolumes/"

@@ -302,7 +302,9 @@ static int on_written(void *arg, const void *data, size_t len, struct err *err)
 	return revision ? 0 : refuse_answer("KV/Txn", err);
 }
 
-/* The calls share a connection: a tunnel and a TLS handshake for each would take most of the time. */
+/*
+ * The calls share a connection: a tunnel and a TLS handshake for each would take most of the time.
+ */
 static int write_some(struct etcd_client *client, struct etcd_write writes[], size_t count,
 		      bool trial, struct err *err)
 {

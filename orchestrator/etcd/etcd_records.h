@@ -65,8 +65,8 @@ struct etcd_event {
 };
 
 /*
- * Calls `each` for all changes that etcd still knows, oldest first, up to the recovery point of the call.
- * *oldest: the first revision that can still be read; 0: nothing was ever compacted.
+ * Calls `each` for all changes that etcd still knows, oldest first, up to the recovery point of the
+ * call.  *oldest: the first revision that can still be read; 0: nothing was ever compacted.
  */
 int etcd_history(struct etcd_client *client,
 		 void (*each)(void *arg, const struct etcd_event *event), void *arg,
@@ -77,7 +77,9 @@ struct etcd_write {
 	const char *key, *value;
 	size_t len;
 	uint64_t expected; /* it is made only if the key was last modified then; 0: is absent */
-	/* it is enough that the key was not created after `expected`: it may have changed, or gone */
+	/*
+	 * it is enough that the key was not created after `expected`: it may have changed, or gone
+	 */
 	bool unless_recreated;
 	uint64_t revision; /* set by the call; 0: the key was not as expected */
 };
@@ -90,8 +92,8 @@ enum { ETCD_WRITE_BYTES = 1024 * 1024 };
  * transaction would share a resourceVersion, and a watch that resumes after it would never see the
  * rest of them.  After -1 any of the writes may have been made.
  *
- * As a `trial` it changes no key, but fails if etcd would refuse a write for its size or for lack of
- * rights.  Beyond etcd's quota even a trial raises the alarm NOSPACE.
+ * As a `trial` it changes no key, but fails if etcd would refuse a write for its size or for lack
+ * of rights.  Beyond etcd's quota even a trial raises the alarm NOSPACE.
  */
 int etcd_write(struct etcd_client *client, struct etcd_write writes[], size_t count, bool trial,
 	       struct err *err);

@@ -45,15 +45,17 @@ struct snapshot_call {
  * 0 only if the stream was complete and the hash is right.  After an error throw away what on_data
  * got.  -1: as all calls of etcd_api.h; CORRUPT; TIMEOUT also after stall_ms without a byte; or the
  * error of on_data.
- * With `gunzip` (gzip_decompress; may be NULL) etcd compresses each message; -1 (ETCD) if it cannot.
+ * With `gunzip` (gzip_decompress; may be NULL) etcd compresses each message; -1 (ETCD) if it
+ * cannot.
  */
 int etcd_snapshot_gzip(struct etcd_client *client, const struct snapshot_call *call,
 		       decompress_fn *gunzip, struct etcd_snapshot *out, struct err *err);
 
 /*
- * As etcd_snapshot_gzip(), but the node's curl makes the call with the member's certificate, and its zstd
- * compresses the answer; `unzstd` is zstd_decompress.  -1 also with REMOTE (a program is missing or failed),
- * and CORRUPT after `max` bytes, compressed or not.  If etcd refuses, the reason is lost.
+ * As etcd_snapshot_gzip(), but the node's curl makes the call with the member's certificate, and
+ * its zstd compresses the answer; `unzstd` is zstd_decompress.  -1 also with REMOTE (a program is
+ * missing or failed), and CORRUPT after `max` bytes, compressed or not.  If etcd refuses, the
+ * reason is lost.
  */
 int etcd_snapshot_zstd(struct etcd_client *client, const struct member *member,
 		       const struct snapshot_call *call, decompress_fn *unzstd, uint64_t max,

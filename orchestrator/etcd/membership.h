@@ -1,7 +1,7 @@
 /*
- * membership: changes who is a member of a running cluster (the service Cluster of rpc.proto).  Each
- * call needs a quorum, and fails as those of etcd_api.h do.  After a TIMEOUT the change may have been
- * made: read the list before trying again.
+ * membership: changes who is a member of a running cluster (the service Cluster of rpc.proto).
+ * Each call needs a quorum, and fails as those of etcd_api.h do.  After a TIMEOUT the change may
+ * have been made: read the list before trying again.
  */
 #pragma once
 
@@ -12,8 +12,8 @@ int membership_list(struct etcd_client *client, uint64_t deadline, struct etcd_m
 		    struct err *err);
 
 /*
- * Adds a member that does not vote.  peer_urls: one or more, with commas.  etcd refuses until it has
- * been connected to the other voters for 5 s, and while it has another learner.
+ * Adds a member that does not vote.  peer_urls: one or more, with commas.  etcd refuses until it
+ * has been connected to the other voters for 5 s, and while it has another learner.
  */
 int membership_add_learner(struct etcd_client *client, const char *peer_urls, uint64_t deadline,
 			   struct err *err);
@@ -25,8 +25,8 @@ int membership_promote(struct etcd_client *client, uint64_t id, uint64_t deadlin
 int membership_remove(struct etcd_client *client, uint64_t id, uint64_t deadline, struct err *err);
 
 /*
- * Whether a member can be replaced or added without a risk to the quorum.  `others` voters stay, and
- * `working` of them work.  old_votes: the member that makes way is still a voter.
+ * Whether a member can be replaced or added without a risk to the quorum.  `others` voters stay,
+ * and `working` of them work.  old_votes: the member that makes way is still a voter.
  *
  * Those that work must be a majority without any help of the new member, which is also etcd's own
  * rule.  Only a cluster of one voter can never meet that, and may grow all the same.

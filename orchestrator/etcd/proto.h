@@ -40,7 +40,9 @@ bool proto_next(struct proto *proto, struct proto_field *field);
  */
 bool proto_read(const void *data, size_t len, struct proto_field out[], size_t count);
 
-/* The last field of that number in a message; all 0 if there is none, or the message is malformed. */
+/*
+ * The last field of that number in a message; all 0 if there is none, or the message is malformed.
+ */
 struct proto_field proto_get(const void *data, size_t len, unsigned number);
 
 static inline struct proto_field proto_in(struct proto_field message, unsigned number)

@@ -110,7 +110,9 @@ static const struct tree *config_get(const struct tree *map, const char *key)
 	return found;
 }
 
-/* The file has the flags' names, but those of TLS stand in two sections (server/embed/config.go). */
+/*
+ * The file has the flags' names, but those of TLS stand in two sections (server/embed/config.go).
+ */
 static const char *value_from_config(const struct tree *config, const char *flag)
 {
 	const bool peer = strncmp(flag, "peer-", 5) == 0;

@@ -25,8 +25,8 @@ struct settings {
 struct settings settings_new(struct arena *arena, const char *source, const char *directory);
 
 /*
- * The value of --flag=value or --flag value, or of ETCD_FLAG; "true" if the flag has none.  NULL: it
- * is not given.
+ * The value of --flag=value or --flag value, or of ETCD_FLAG; "true" if the flag has none.  NULL:
+ * it is not given.
  */
 const char *settings_get(const struct settings *settings, const char *flag);
 

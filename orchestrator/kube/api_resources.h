@@ -52,8 +52,8 @@ const struct api_resource *api_resources_find(const struct api_resources *resour
 bool api_resources_may_have(const struct api_resources *resources, const char *name);
 
 /*
- * Whether the API server writes the resource to etcd in that version ("apps/v1", "v1").  That may be
- * one that it does not serve: CustomResourceDefinitions are stored as v1beta1.
+ * Whether the API server writes the resource to etcd in that version ("apps/v1", "v1").  That may
+ * be one that it does not serve: CustomResourceDefinitions are stored as v1beta1.
  */
 bool api_resource_is_stored_as(const struct api_resource *resource, const char *api_version);
 

@@ -1,6 +1,6 @@
 /*
- * data_needs: what an API server must have to serve a cluster's data: a Kubernetes that is not older
- * than the one in kubeadm-config, and each encryption key that a stored value names.
+ * data_needs: what an API server must have to serve a cluster's data: a Kubernetes that is not
+ * older than the one in kubeadm-config, and each encryption key that a stored value names.
  */
 #pragma once
 
@@ -21,7 +21,9 @@ struct data_needs {
 	size_t count;
 };
 
-/* Notes what a value needs that was written at that revision.  `prefix`: that of Kubernetes' keys. */
+/*
+ * Notes what a value needs that was written at that revision.  `prefix`: that of Kubernetes' keys.
+ */
 void data_needs_add(struct data_needs *needs, const char *prefix, struct bolt_slice key,
 		    struct bolt_slice value, uint64_t revision);
 
@@ -41,8 +43,8 @@ struct data_misfit {
 };
 
 /*
- * The data's version, if all servers are older; `server` is then the newest.  One will do, because in
- * the middle of an upgrade the others are a version behind.
+ * The data's version, if all servers are older; `server` is then the newest.  One will do, because
+ * in the middle of an upgrade the others are a version behind.
  */
 struct data_misfit data_needs_check_version(const struct data_needs *needs,
 					    const struct data_server servers[], size_t count);

@@ -88,7 +88,9 @@ static void add_provider(struct arena *arena, struct tree *entries, const struct
 	tree_add(entries, entry);
 }
 
-/* The API server tries each provider of one type in turn (apiserver, storage/value/transformer.go). */
+/*
+ * The API server tries each provider of one type in turn (apiserver, storage/value/transformer.go).
+ */
 const char *encryption_add_key(struct arena *arena, const char *own, const char *other,
 			       const char *name)
 {

@@ -1,7 +1,7 @@
 /*
  * key_names: lists of the names of Kubernetes' encryption keys, with a space between them:
- * "k8s:enc:aescbc:v1:key1 k8s:enc:kms:v2:vault".  An encrypted value begins with such a name, which is
- * no secret.  A space within a name becomes "_".  Where a list is passed, NULL is an empty one.
+ * "k8s:enc:aescbc:v1:key1 k8s:enc:kms:v2:vault".  An encrypted value begins with such a name, which
+ * is no secret.  A space within a name becomes "_".  Where a list is passed, NULL is an empty one.
  */
 #pragma once
 
@@ -36,8 +36,8 @@ struct key_scan {
 };
 
 /*
- * Adds each name in the next bytes of a stream.  In a database that finds all keys that its values need,
- * but also those of old revisions and free pages.
+ * Adds each name in the next bytes of a stream.  In a database that finds all keys that its values
+ * need, but also those of old revisions and free pages.
  */
 void key_scan_add(struct key_scan *scan, const void *data, size_t len);
 

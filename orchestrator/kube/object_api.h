@@ -31,9 +31,9 @@ const struct tree *object_api_put(const struct object_api *api, const struct tre
 				  bool dry_run, struct err *err);
 
 /*
- * The content of a stored value that is not encrypted, in the API version that it was stored in, which
- * api->version is set to.  A protocol buffer is sent as a dry run of an update, so the object must
- * exist, and the call fails if that update would be refused.
+ * The content of a stored value that is not encrypted, in the API version that it was stored in,
+ * which api->version is set to.  A protocol buffer is sent as a dry run of an update, so the object
+ * must exist, and the call fails if that update would be refused.
  */
 const struct tree *object_api_decode(struct object_api *api, struct bolt_slice value,
 				     struct err *err);

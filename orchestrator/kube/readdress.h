@@ -11,8 +11,9 @@ struct replacement {
 };
 
 /*
- * The new text, in the arena.  Only whole words are replaced: 10.0.0.1 is no part of 10.0.0.11.  All
- * are replaced at once, so two may change places.  Of those that fit at one place the first counts.
+ * The new text, in the arena.  Only whole words are replaced: 10.0.0.1 is no part of 10.0.0.11.
+ * All are replaced at once, so two may change places.  Of those that fit at one place the first
+ * counts.
  */
 char *readdress(struct arena *arena, const char *text, const struct replacement list[],
 		size_t count);

@@ -1,6 +1,6 @@
 /*
- * ready_watch: notes when the API is back at the address of a kubeconfig, while the caller does other
- * work.  It asks for /readyz, which anybody may read, and never runs a credential plugin.
+ * ready_watch: notes when the API is back at the address of a kubeconfig, while the caller does
+ * other work.  It asks for /readyz, which anybody may read, and never runs a credential plugin.
  */
 #pragma once
 
@@ -22,7 +22,7 @@ struct ready_watch {
 void ready_watch_begin(struct ready_watch *watch, const struct kube_settings *settings);
 
 /*
- * Waits until the API has been seen ready, but not beyond `until` (a now_ms(); 0: not at all).  Then
- * ends the thread, and frees the client.  Allowed also if the watch does not run.
+ * Waits until the API has been seen ready, but not beyond `until` (a now_ms(); 0: not at all).
+ * Then ends the thread, and frees the client.  Allowed also if the watch does not run.
  */
 void ready_watch_end(struct ready_watch *watch, uint64_t until);

@@ -13,7 +13,9 @@
 #define MANIFESTS "/etc/kubernetes/manifests"
 /* kubelet renews this certificate by itself.  The file has its key, too. */
 #define KUBELET_CLIENT_PEM "/var/lib/kubelet/pki/kubelet-client-current.pem"
-/* An annotation of etcd's pod: "true" in a copy that must not write to the stores of its cluster. */
+/*
+ * An annotation of etcd's pod: "true" in a copy that must not write to the stores of its cluster.
+ */
 #define REHEARSAL_ANNOTATION "etcd-backup/rehearsal"
 
 enum { MANIFEST_MAX = 256 * 1024 };
@@ -83,7 +85,8 @@ int static_pod_annotate(const char *text, size_t len, const char *key, const cha
 			struct buf *out, struct err *err);
 
 /*
- * Appends etcd's manifest to `out` with --initial-cluster=MEMBERS and --initial-cluster-state=existing;
- * all other lines stay the same.  -1 (CONFIG): these flags are not list items on lines of their own.
+ * Appends etcd's manifest to `out` with --initial-cluster=MEMBERS and
+ * --initial-cluster-state=existing; all other lines stay the same.  -1 (CONFIG): these flags are
+ * not list items on lines of their own.
  */
 int static_pod_join(const char *text, const char *members, struct buf *out, struct err *err);

@@ -10,7 +10,9 @@
 
 #define SECONDS_MAX 253402300799 /* the end of the year 9999 */
 
-/* --- the table.  Field numbers are those of generated.proto in k8s.io/apimachinery and k8s.io/api. */
+/*
+ * --- the table.  Field numbers are those of generated.proto in k8s.io/apimachinery and k8s.io/api.
+ */
 
 struct stored_shape {
 	unsigned number;
@@ -33,7 +35,8 @@ static const struct stored_shape object_meta[] = {
 	ONE(7, "generation", NUMBER), ONE(8, "creationTimestamp", TIME),
 	ONE(9, "deletionTimestamp", TIME), ONE(10, "deletionGracePeriodSeconds", NUMBER),
 	ONE(11, "labels", TEXT_MAP), ONE(12, "annotations", TEXT_MAP), MANY(14, "finalizers", TEXT),
-	PARTS(13, "ownerReferences", ONE(1, "kind", TEXT), ONE(3, "name", TEXT), ONE(4, "uid", TEXT)),
+	PARTS(13, "ownerReferences", ONE(1, "kind", TEXT), ONE(3, "name", TEXT),
+	      ONE(4, "uid", TEXT)),
 	PARTS(17, "managedFields", ONE(1, "manager", TEXT), ONE(2, "operation", TEXT),
 	      ONE(4, "time", TIME), ONE(8, "subresource", TEXT)),
 	{ 0 }
@@ -42,8 +45,10 @@ static const struct stored_shape object_meta[] = {
 #define SELECTOR(number, name) PART(number, name, ONE(1, "matchLabels", TEXT_MAP), \
 	PARTS(2, "matchExpressions", ONE(1, "key", TEXT), ONE(2, "operator", TEXT), \
 	      MANY(3, "values", TEXT)))
-#define WEBHOOKS(objects) PARTS(2, "webhooks", ONE(1, "name", TEXT), ONE(4, "failurePolicy", TEXT), \
-	PART(2, "clientConfig", PART(1, "service", ONE(1, "namespace", TEXT), ONE(2, "name", TEXT))), \
+#define WEBHOOKS(objects) \
+	PARTS(2, "webhooks", ONE(1, "name", TEXT), ONE(4, "failurePolicy", TEXT), \
+	PART(2, "clientConfig", \
+	     PART(1, "service", ONE(1, "namespace", TEXT), ONE(2, "name", TEXT))), \
 	PARTS(3, "rules", MANY(1, "operations", TEXT), \
 	      PART(2, "rule", MANY(1, "apiGroups", TEXT), MANY(3, "resources", TEXT))), \
 	SELECTOR(5, "namespaceSelector"), SELECTOR(objects, "objectSelector"))
@@ -56,7 +61,8 @@ static const struct stored_shape kinds[] = {
 	     PART(3, "status", ONE(4, "lastScheduleTime", TIME))),
 	KIND("Endpoints", PARTS(2, "subsets", PARTS(1, "addresses", ONE(1, "ip", TEXT)))),
 	KIND("Job", PART(2, "spec", ONE(10, "suspend", FLAG)),
-	     PART(3, "status", PARTS(1, "conditions", ONE(1, "type", TEXT), ONE(2, "status", TEXT)))),
+	     PART(3, "status",
+		  PARTS(1, "conditions", ONE(1, "type", TEXT), ONE(2, "status", TEXT)))),
 	KIND("Lease", PART(2, "spec", ONE(1, "holderIdentity", TEXT), ONE(4, "renewTime", TIME))),
 	KIND("MutatingWebhookConfiguration", WEBHOOKS(11)),
 	KIND("Node", PART(2, "spec", MANY(7, "podCIDRs", TEXT),
@@ -124,8 +130,8 @@ static bool next_protobuf(struct stored_field *in, struct stored_field *out)
 }
 
 /*
- * Takes the JSON that follows the first byte of *rest, up to the next comma, colon or closing bracket
- * of that level.  A string loses its quotes.
+ * Takes the JSON that follows the first byte of *rest, up to the next comma, colon or closing
+ * bracket of that level.  A string loses its quotes.
  */
 static struct bolt_slice take_json(struct bolt_slice *rest)
 {

@@ -1,6 +1,6 @@
 /*
- * stored_object: the decoder of Kubernetes objects as kube-apiserver stores them in etcd: as JSON, or
- * as "k8s\0" and a protocol buffer.  It also tells whether an API server could decrypt a value.
+ * stored_object: the decoder of Kubernetes objects as kube-apiserver stores them in etcd: as JSON,
+ * or as "k8s\0" and a protocol buffer.  It also tells whether an API server could decrypt a value.
  *
  * Fields have the names of their JSON form.  Of a protocol buffer only those in the table of
  * stored_object.c are seen, and none that is 0 or empty.
@@ -49,7 +49,9 @@ const char *stored_config(const struct tree *object, const char *key);
 const struct tree *stored_config_yaml(struct arena *arena, const struct tree *object,
 				      const char *key);
 
-/* Appends a stored protocol buffer with the uid and resourceVersion of `now`, as the body of a PUT. */
+/*
+ * Appends a stored protocol buffer with the uid and resourceVersion of `now`, as the body of a PUT.
+ */
 void stored_object_as_update(struct bolt_slice value, const struct tree *now, struct buf *out);
 
 /* --- field by field, without allocating: for those who look at every entry of a WAL */
@@ -64,10 +66,14 @@ struct stored_field {
 	struct bolt_slice list;           /* the name of the JSON list that is being read */
 };
 
-/* `kind` chooses the fields beyond metadata: "Lease"; "" for none; NULL for the value's own kind. */
+/*
+ * `kind` chooses the fields beyond metadata: "Lease"; "" for none; NULL for the value's own kind.
+ */
 struct stored_field stored_object_open(struct bolt_slice value, const char *kind);
 
-/* Takes the next field out of *in.  Each element of a list comes as a field with the list's name. */
+/*
+ * Takes the next field out of *in.  Each element of a list comes as a field with the list's name.
+ */
 bool stored_field_next(struct stored_field *in, struct stored_field *out);
 
 /* The first field of that name. */
@@ -96,8 +102,8 @@ size_t stored_object_key_name(struct bolt_slice value);
 bool stored_object_has_key(const struct tree *config, const char *name);
 
 /*
- * Whether an API server with this EncryptionConfiguration (NULL: none) has a provider for the value,
- * judging by the name of its key.  `group` is "" for the core group.
+ * Whether an API server with this EncryptionConfiguration (NULL: none) has a provider for the
+ * value, judging by the name of its key.  `group` is "" for the core group.
  */
 bool stored_object_has_provider(const struct tree *config, const char *resource, const char *group,
 				const void *value, size_t len);

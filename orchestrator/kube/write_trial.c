@@ -97,7 +97,10 @@ static int try_object(struct kube *client, struct arena *arena, const char *reso
 int write_trial(struct node *node, const struct apiserver *api, const char *address,
 		struct write_trial *out, struct err *err)
 {
-	/* it fits Pod Security's level "restricted", which is checked before the webhooks are called */
+	/*
+	 * it fits Pod Security's level "restricted", which is checked before the webhooks are
+	 * called
+	 */
 	static const char pod[] =
 		"\"kind\":\"Pod\",\"spec\":{\"containers\":[{\"name\":\"trial\",\"image\":"
 		"\"trial\","

@@ -175,7 +175,9 @@ static char *dir_of(const char *path)
 	return mem_printf("%.*s", slash && slash != path ? (int)(slash - path) : 1, path);
 }
 
-/* Writes to a temporary file in the same directory, then renames it.  command NULL: dd writes it. */
+/*
+ * Writes to a temporary file in the same directory, then renames it.  command NULL: dd writes it.
+ */
 static int write_file(struct node *node, const char *const command[],
 		      const struct node_input *input, const char *path, unsigned mode,
 		      uint64_t deadline, struct err *err)

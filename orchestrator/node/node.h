@@ -1,9 +1,9 @@
 /*
  * node: one control-plane node: commands that run there as root, its files, and connections made
- * from it.  Three kinds: over SSH (node_ssh), the local machine (node_local), and a directory that looks
- * like a node, for tests (node_dir).  A command is an argv and never a shell line: node_ssh alone
- * quotes and adds sudo.  A node is used by one thread at a time.  An idle session is kept alive
- * (ssh.c).  Deadlines are monotonic milliseconds, see clock.h.
+ * from it.  Three kinds: over SSH (node_ssh), the local machine (node_local), and a directory that
+ * looks like a node, for tests (node_dir).  A command is an argv and never a shell line: node_ssh
+ * alone quotes and adds sudo.  A node is used by one thread at a time.  An idle session is kept
+ * alive (ssh.c).  Deadlines are monotonic milliseconds, see clock.h.
  */
 #pragma once
 
@@ -38,8 +38,8 @@ struct node_output {
 
 /*
  * What each kind of node implements; see the functions of the same names.  `run` adds to out (NULL:
- * thrown away) and errs, and any exit status is a success; input may be NULL.  If node->output.to is
- * set, it should write there instead of to out; only a fake may ignore that.
+ * thrown away) and errs, and any exit status is a success; input may be NULL.  If node->output.to
+ * is set, it should write there instead of to out; only a fake may ignore that.
  */
 struct node_ops {
 	int (*open)(struct node *node, uint64_t deadline, struct err *err);
@@ -119,8 +119,9 @@ int node_stream(struct node *node, const char *const argv[], uint64_t deadline, 
 		struct sink *to, struct err *err);
 
 /*
- * As node_stream, for a command that prints a compressed stream.  `to` gets the contents, and is ended.
- * -1 also with CORRUPT: the stream is damaged, or has more than `max` bytes, compressed or not.
+ * As node_stream, for a command that prints a compressed stream.  `to` gets the contents, and is
+ * ended.  -1 also with CORRUPT: the stream is damaged, or has more than `max` bytes, compressed or
+ * not.
  */
 int node_stream_compressed(struct node *node, const char *const argv[], uint64_t deadline,
 			   uint64_t stall_ms, decompress_fn *decompress, uint64_t max,
@@ -138,8 +139,8 @@ int node_upload(struct node *node, int fd, uint64_t size, const char *path, unsi
 		uint64_t deadline, struct err *err);
 
 /*
- * As node_upload, but a command writes the file.  It gets the input (NULL: none), and the name of an
- * empty file as a further argument.
+ * As node_upload, but a command writes the file.  It gets the input (NULL: none), and the name of
+ * an empty file as a further argument.
  */
 int node_upload_by(struct node *node, const char *const command[], const struct node_input *input,
 		   const char *path, unsigned mode, uint64_t deadline, struct err *err);

@@ -1,6 +1,6 @@
 /*
- * node_local: the local machine as a node, for an etcd that we have started ourselves.  Commands run as
- * our own user, and connections need no tunnel.
+ * node_local: the local machine as a node, for an etcd that we have started ourselves.  Commands
+ * run as our own user, and connections need no tunnel.
  */
 #pragma once
 

@@ -30,15 +30,16 @@ int quote_command(const char *const argv[], const struct quote_how *how, struct 
 int quote_line(const char *command, const char *mark, struct buf *out);
 
 /*
- * As quote_line, for a command that reads the rest of the shell's input.  The shell first writes the
- * marks, with status 0; nothing may be sent before that, for it reads ahead.  Then it waits for an
- * empty line, runs the command and exits: what the command has not read is never run.
+ * As quote_line, for a command that reads the rest of the shell's input.  The shell first writes
+ * the marks, with status 0; nothing may be sent before that, for it reads ahead.  Then it waits for
+ * an empty line, runs the command and exits: what the command has not read is never run.
  */
 int quote_last_line(const char *command, const char *mark, struct buf *out);
 
 /*
  * Adds a command for quote_line(), which runs `command` and sends it SIGTERM if the shell's input
- * ends first.  A command that hangs never gets SIGPIPE.  Nothing may be sent to the shell meanwhile.
+ * ends first.  A command that hangs never gets SIGPIPE.  Nothing may be sent to the shell
+ * meanwhile.
  */
 int quote_watched(const char *command, struct buf *out);
 

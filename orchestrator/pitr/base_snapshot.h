@@ -42,8 +42,8 @@ enum { REVISION_BASES_MAX = 32 };
 
 /*
  * Timelines can use the same revision for different states.  This finds the newest snapshot up to
- * the revision in each of them, newest first, and returns how many.  Where revisions fall back under
- * one cluster id, as on a VM that was reverted, another timeline begins, too.
+ * the revision in each of them, newest first, and returns how many.  Where revisions fall back
+ * under one cluster id, as on a VM that was reverted, another timeline begins, too.
  */
 size_t base_snapshots_for_revision(struct base_candidates candidates, uint64_t revision,
 				   struct revision_base out[REVISION_BASES_MAX]);

@@ -146,7 +146,10 @@ static void remember(struct key_table *table, struct bolt_slice key, struct chan
 		*(struct change **)key_table_add(table, key) = line;
 }
 
-/* A namespace and a CRD take others along only while they are terminating.  line NULL: that is over. */
+/*
+ * A namespace or CRD takes other objects along only while it is terminating.  If `line` is NULL,
+ * that has ended.
+ */
 static void remember_holder(struct changes *c, const struct object_name *name, struct change *line)
 {
 	if (is_namespace(name))

@@ -9,7 +9,10 @@
 
 struct change {
 	enum wal_effect effect;
-	/* It happened between these two of the WAL's times (lease_clock.h); 0: that one is not known. */
+	/*
+	 * It happened between these two of the WAL's times (lease_clock.h); 0: that one is not
+	 * known.
+	 */
 	uint64_t time_ms, latest_ms;
 	uint64_t revision; /* 0: not known.  "Just before this" is one less */
 	bool estimated;    /* the revision may be off by a few: no snapshot came before it */
@@ -50,13 +53,17 @@ struct changes *changes_new(const char *prefix, const struct change_filter *filt
 void changes_free(struct changes *changes); /* NULL is allowed */
 void changes_scoped(struct changes **changes);
 
-/* For filter.values: notes those of a base snapshot, which the first changes replace.  -1: CORRUPT. */
+/*
+ * For filter.values: notes those of a base snapshot, which the first changes replace.  -1: CORRUPT.
+ */
 int changes_add_base(struct changes *changes, const struct etcd_db *base, struct err *err);
 
 /* Takes the next changed key, with the clock's time. */
 void changes_add(struct changes *changes, const struct wal_change *change, uint64_t time_ms);
 
-/* The lines, oldest first; valid until the next changes_add().  `dropped`: older ones beyond max. */
+/*
+ * The lines, oldest first; valid until the next changes_add().  `dropped`: older ones beyond max.
+ */
 size_t changes_count(const struct changes *changes);
 const struct change *changes_at(const struct changes *changes, size_t i);
 uint64_t changes_dropped(const struct changes *changes);

@@ -23,7 +23,9 @@ struct gathering {
 	struct member_wals wals[CLUSTER_MEMBERS_MAX];
 };
 
-/* A WAL does not call its last entries committed, so it needs the database that went aside with it. */
+/*
+ * A WAL does not call its last entries committed, so it needs the database that went aside with it.
+ */
 static bool open_set_aside(struct node *node, const char *data_dir, const char *path,
 			   struct member_wal *wal)
 {

@@ -1,4 +1,6 @@
-/* Our own reader finds the recovery point (pitr_plan.c), and etcd builds it.  The two must agree. */
+/*
+ * Our own reader finds the recovery point (pitr_plan.c), and etcd builds it.  The two must agree.
+ */
 #include "base/log.h"
 #include "cluster/fingerprints.h"
 #include "cluster/member_state.h"
@@ -35,7 +37,9 @@ static bool uses_tls(const struct discovery *d)
 	return false;
 }
 
-/* The archive's segments are signed as their snapshot is, also if a member's database is the base. */
+/*
+ * The archive's segments are signed as their snapshot is, also if a member's database is the base.
+ */
 int pitr_check_signer(struct pitr *p, struct err *err)
 {
 	const struct snapshot *saved = &p->saved.snapshot;

@@ -14,7 +14,9 @@ enum {
 	PITR_MAX_AGE_MS = 15 * 60 * 1000, /* `archive` stores a segment at least every 5 minutes */
 };
 
-/* The blank hosts of a cluster that has no nodes left.  Both are borrowed until the recovery ends. */
+/*
+ * The blank hosts of a cluster that has no nodes left.  Both are borrowed until the recovery ends.
+ */
 struct pitr_hosts {
 	/* With the etcd CA that must have signed the base.  Those that are `read` may replay it. */
 	const struct discovery *cluster;
@@ -28,14 +30,18 @@ struct pitr_settings {
 	const char *etcd, *etcdutl, *scratch;     /* see struct scratch_settings */
 	uint64_t timeout_ms;                      /* 0: none */
 	bool allow_incomplete; /* if the target is out of reach, take the last point that is not */
-	bool prefers_present; /* a revision that several timelines have is that of the nodes' data */
+	/* a revision that several timelines have is that of the nodes' data */
+	bool prefers_present;
 	/*
-	 * The store is on trial: the nodes fill in nothing, no older snapshot stands in for a damaged
-	 * one, and "last" must be at most max_age_ms old (0: PITR_MAX_AGE_MS).
+	 * The store is on trial: the nodes fill in nothing, no older snapshot stands in for a
+	 * damaged one, and "last" must be at most max_age_ms old (0: PITR_MAX_AGE_MS).
 	 */
 	bool store_only;
 	uint64_t max_age_ms;
-	/* Instead of `discover`; may be NULL.  It is called when a base is chosen that needs a replay. */
+	/*
+	 * Instead of `discover`; may be NULL.  It is called when a base is chosen that needs a
+	 * replay.
+	 */
 	int (*find_hosts)(void *arg, const struct snapshot *base, struct pitr_hosts *out,
 			  struct err *err);
 	void *find_hosts_arg;
@@ -54,7 +60,9 @@ struct recovery {
 	const char *suffix;      /* of a revision in --at: see sources_revision_suffix() */
 	uint64_t base_revision;
 	struct wal_checkpoint checkpoint; /* the last one with a hash among the entries */
-	/* For "last": its last entry, if the nodes' WAL may go on from there.  Else the index is 0. */
+	/*
+	 * For "last": its last entry, if the nodes' WAL may go on from there.  Else the index is 0.
+	 */
 	struct wal_mark goes_on_after;
 	uint64_t members_timeline; /* then the cluster id of the members' data; 0: they have none */
 	/* What opens it again: SNAPSHOT (NULL: none), --from (NULL: none) and --at. */

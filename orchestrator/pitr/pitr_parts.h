@@ -1,4 +1,6 @@
-/* pitr_parts: what pitr_plan.c, which finds the recovery point, hands to pitr.c, which builds it. */
+/*
+ * pitr_parts: what pitr_plan.c, which finds the recovery point, hands to pitr.c, which builds it.
+ */
 #pragma once
 
 #include "pitr/pitr.h"
@@ -19,7 +21,8 @@ struct base {
 		SHORTFALL_DOUBT,  /* all that is left was read, and nothing shows a later change */
 		SHORTFALL_LOST,   /* later changes are missing or damaged */
 		SHORTFALL_PURGED, /* no WAL reaches back to the snapshot */
-		SHORTFALL_UNREADABLE, /* something could not be read, so another try may get further */
+		/* something could not be read, so another try may get further */
+		SHORTFALL_UNREADABLE,
 	} shortfall;
 };
 

@@ -83,7 +83,9 @@ static int open_saved(struct pitr *p, const char *name, struct err *err)
 	return snapshot_open(p->settings->snapshot, name, &p->saved.snapshot, err);
 }
 
-/* A store that is away, empty or damaged must not keep anybody from a database that has survived. */
+/*
+ * A store that is away, empty or damaged must not keep anybody from a database that has survived.
+ */
 static int go_on_without_store(struct pitr *p, struct err *err)
 {
 	if (p->name || !wants_the_present(p) ||
@@ -175,7 +177,9 @@ static void note_shortfall(const struct pitr *p, struct base *base, enum shortfa
 	set_shortfall(base, error ? SHORTFALL_UNREADABLE : shortfall, error ? error : why);
 }
 
-/* Leases wait some minutes before they are archived, so a snapshot can be the store's last point. */
+/*
+ * Leases wait some minutes before they are archived, so a snapshot can be the store's last point.
+ */
 static bool is_ahead_of_archive(const struct pitr *p, const struct base *base)
 {
 	const struct metadata *metadata = &base->snapshot.metadata;
@@ -460,7 +464,8 @@ static void note_reverted(struct pitr *p, size_t member)
 
 /*
  * Takes the newest database of the members if the snapshot and the WAL do not reach it.  A snapshot
- * that was named stands for its own timeline.  A file that turns out damaged makes way for the next.
+ * that was named stands for its own timeline.  A file that turns out damaged makes way for the
+ * next.
  */
 static int find_survivor(struct pitr *p, struct err *err)
 {
@@ -570,10 +575,12 @@ static void check_passed_over(const struct pitr *p, struct base *base)
 	}
 }
 
-/* Whether what the nodes write from now on belongs to the target, and follows the recovery point. */
+/*
+ * Whether what the nodes write from now on belongs to the target, and follows the recovery point.
+ */
 static bool may_go_on(const struct pitr *p, const struct base *base)
 {
-	/* beside a node that was not read, the last entries of a busy cluster are always in doubt */
+	/* If a node was not read, the last entries of a busy cluster are always in doubt. */
 	const bool has_no_gap = base->shortfall == SHORTFALL_DOUBT ||
 				(base->shortfall == SHORTFALL_UNREADABLE && !p->unread_revision &&
 				 base->recovery.found.end.kind == WAL_UNCERTAIN);

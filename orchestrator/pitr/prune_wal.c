@@ -26,8 +26,8 @@ static uint64_t oldest_point(const struct catalog *catalog, const struct retenti
 }
 
 /*
- * Whether the snapshot is the base of a point in time from `oldest` on.  That ends where the WAL does, or
- * at the next base in its chain.
+ * Whether the snapshot is the base of a point in time from `oldest` on.  That ends where the WAL
+ * does, or at the next base in its chain.
  */
 static bool is_needed(const struct wal_archive *archive, const struct catalog *catalog, size_t i,
 		      uint64_t oldest)
@@ -48,8 +48,8 @@ static bool is_needed(const struct wal_archive *archive, const struct catalog *c
 }
 
 /*
- * Of those with the same WAL, the oldest would be enough for now.  But it can go, and its WAL with it,
- * only when a later one has become as old.  So one stays for each quarter of the span.
+ * Of those with the same WAL, the oldest would be enough for now.  But it can go, and its WAL with
+ * it, only when a later one has become as old.  So one stays for each quarter of the span.
  */
 void prune_wal_keep_bases(const struct wal_archive *archive, const struct catalog *catalog,
 			  const struct retention_span *keep, struct retention_verdict *verdicts)

@@ -70,7 +70,10 @@ static bool parse_rfc3339(const char *text, time_t *out)
 	return true;
 }
 
-/* A time of day that is still to come was more often copied from another zone than meant for yesterday. */
+/*
+ * A time of day that is still to come was more often copied from another zone than meant for
+ * yesterday.
+ */
 static int refuse_future(const char *text, uint64_t now_ms, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
@@ -119,7 +122,8 @@ struct search {
 	struct changes *changes;
 	uint64_t bytes;
 	uint64_t
-		passed_at; /* the entry that has shown that no later one can be the recovery point; or 0 */
+		/* the entry that has shown that no later one can be the recovery point; or 0 */
+		passed_at;
 	struct recovery_point *found;
 	uint64_t index;     /* of the entry at hand */
 	uint64_t compacted; /* at the recovery point */
@@ -145,7 +149,10 @@ static void consider(struct search *s, struct wal_point point, bool has_time)
 	if (s->target.kind == TARGET_TIME) {
 		lease_clock_mark(&s->clock, point);
 		point = s->clock.before_target;
-		/* the archiver may have seen an entry long after it was written: a Lease tells better */
+		/*
+		 * the archiver may have seen an entry long after it was written: a Lease tells
+		 * better
+		 */
 		is_passed = now > s->target.value &&
 			    (s->clock.count || index > found->index + LOOK_AHEAD);
 	}
@@ -163,7 +170,9 @@ static void consider(struct search *s, struct wal_point point, bool has_time)
 		s->passed_at = index;
 }
 
-/* The base's own time may be by a clock that is behind, too, so a time needs a proof from the WAL. */
+/*
+ * The base's own time may be by a clock that is behind, too, so a time needs a proof from the WAL.
+ */
 static int check_time(const struct search *s, uint64_t base_ms, struct err *err)
 {
 	if (!s->clock.now_ms) {

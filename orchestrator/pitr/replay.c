@@ -85,7 +85,9 @@ static int end_round(struct node *node, void *arg, struct err *err)
 	struct scratch *s = &r->scratch;
 	struct err ended = ERR_INIT;
 	struct bolt_info info;
-	/* Keep the default election timeout: the shortest time to live of a lease follows from it. */
+	/*
+	 * Keep the default election timeout: the shortest time to live of a lease follows from it.
+	 */
 	const struct scratch_program etcd = {
 		.file = SCRATCH_ETCD,
 		.title = "the replay's etcd",

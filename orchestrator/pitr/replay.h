@@ -32,9 +32,9 @@ struct replay {
 };
 
 /*
- * Finds a place, see replay_place_open(), and checks its room.  `wal_size`: about the bytes that will
- * be added.  *replay must not move, and borrows `d`; `base` only until this returns.  Release it even
- * on failure.
+ * Finds a place, see replay_place_open(), and checks its room.  `wal_size`: about the bytes that
+ * will be added.  *replay must not move, and borrows `d`; `base` only until this returns.  Release
+ * it even on failure.
  */
 int replay_begin(struct replay *replay, const struct scratch_settings *settings,
 		 const struct discovery *d, const struct snapshot_file *base, uint64_t wal_size,
@@ -54,9 +54,10 @@ void replay_release(struct replay *replay);
 #define replay_scoped replay_release
 
 /*
- * replay_place.c, for replay.c.  Opens replay->scratch on the local machine if settings.etcd is given.
- * Else on a node of `d` (may be NULL), with the programs of that member's image or unit, whether it
- * runs or not, also on a blank host; failing that locally, with those on the PATH.  From now on signals cancel.
+ * replay_place.c, for replay.c.  Opens replay->scratch on the local machine if settings.etcd is
+ * given.  Else on a node of `d` (may be NULL), with the programs of that member's image or unit,
+ * whether it runs or not, also on a blank host; failing that locally, with those on the PATH.  From
+ * now on signals cancel.
  */
 int replay_place_open(struct replay *replay, const struct discovery *d, struct err *err);
 /* Removes all of it, also after a failure or Ctrl-C, or warns of what is left. */

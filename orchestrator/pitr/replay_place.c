@@ -23,7 +23,8 @@ struct opening {
 	struct replay *replay;
 	const struct member *member;
 	bool blank; /* the host has no member yet */
-	bool runs; /* its etcd is not about to crash, so the programs can be read beside the process */
+	/* its etcd is not about to crash, so the programs can be read beside the process */
+	bool runs;
 	bool cluster_down;
 };
 

@@ -47,9 +47,9 @@ uint64_t sources_choose_timeline(struct sources *sources, struct recovery_target
 void sources_use_archive(struct sources *sources, const struct metadata *base);
 
 /*
- * The entries around a target, which are read from the archive even if a node has them, for the sake
- * of its times and checkpoints.  `base` is the database of that timeline that the WAL goes on from.
- * With `is_live` a member runs, which can verify "last" by itself.  It reads nothing.
+ * The entries around a target, which are read from the archive even if a node has them, for the
+ * sake of its times and checkpoints.  `base` is the database of that timeline that the WAL goes on
+ * from.  With `is_live` a member runs, which can verify "last" by itself.  It reads nothing.
  */
 struct wal_range sources_near_target(const struct wal_archive *archive, uint64_t timeline,
 				     const struct etcd_db_info *base, struct recovery_target target,

@@ -58,7 +58,8 @@ uint64_t wal_archive_end(const struct wal_archive *archive, uint64_t timeline);
 
 /*
  * The entries of a timeline that the archiver has read between two times (seconds since 1970), in
- * whole segments.  If `since` is after the last segment, that one counts.  All zeros: there are none.
+ * whole segments.  If `since` is after the last segment, that one counts.  All zeros: there are
+ * none.
  */
 struct wal_range wal_archive_range(const struct wal_archive *archive, uint64_t timeline,
 				   uint64_t since, uint64_t until);
@@ -67,9 +68,10 @@ struct wal_range wal_archive_range(const struct wal_archive *archive, uint64_t t
 int wal_archive_mark(struct store *store, struct catalog *catalog, struct err *err);
 
 /*
- * The chain of the snapshot `base`, as a source of entries; an empty one if it has none.  The segments
- * must be signed under the same CA as `base`, if that is signed.  One is open at a time, and the next
- * ones are fetched ahead (read_ahead.h).  All arguments are borrowed until the source is freed.
+ * The chain of the snapshot `base`, as a source of entries; an empty one if it has none.  The
+ * segments must be signed under the same CA as `base`, if that is signed.  One is open at a time,
+ * and the next ones are fetched ahead (read_ahead.h).  All arguments are borrowed until the source
+ * is freed.
  *
  * Only the first entry after a seek() may have another index than expected.  next() fails with
  * CORRUPT (the next segment is missing, changed, not signed, or does not continue the one before),

@@ -115,7 +115,10 @@ static int enter_segment(struct chain_reader *r, size_t i, struct err *err)
 	return 0;
 }
 
-/* Segments may overlap, so a bad one can have a good twin.  After -1, *failed is the last one tried. */
+/*
+ * Segments may overlap, so a bad one can have a good twin.  After -1, *failed is the last one
+ * tried.
+ */
 static int next_listed(struct chain_reader *r, size_t *failed, struct err *err)
 {
 	struct err bad = ERR_INIT;
@@ -147,7 +150,10 @@ static int next_listed(struct chain_reader *r, size_t *failed, struct err *err)
 	return -1;
 }
 
-/* Lists the store again, and goes over to that listing if this segment is gone and another covers it. */
+/*
+ * Lists the store again, and goes over to that listing if this segment is gone and another covers
+ * it.
+ */
 static bool find_replacement(struct chain_reader *r, struct wal_segment gone)
 {
 	const struct metadata base = { .cluster.id = gone.cluster_id, .taken_at = gone.chain };

@@ -1,6 +1,6 @@
 /*
- * A segment is one line of JSON, signed as a metadata file is, and then the encrypted entries.  So a single
- * write stores both, and a segment is there whole or not at all.
+ * A segment is one line of JSON, signed as a metadata file is, and then the encrypted entries.  So
+ * a single write stores both, and a segment is there whole or not at all.
  */
 #include "pitr/wal_segment.h"
 

@@ -41,18 +41,18 @@ bool log_entry_next(const struct buf *entries, size_t *offset, struct wal_entry 
 void log_entry_hash(const struct wal_entry *entry, char out[SHA256_TEXT]);
 
 /*
- * Stores `entries`, which are segment->first to segment->last, in `WAL` (see wal_archive_open).  Signs
- * them unless `by` is NULL.  -1: CONFIG (the keys), or the store's error.
+ * Stores `entries`, which are segment->first to segment->last, in `WAL` (see wal_archive_open).
+ * Signs them unless `by` is NULL.  -1: CONFIG (the keys), or the store's error.
  */
 int wal_segment_put(struct store *wal, const struct wal_segment *segment, const struct buf *entries,
 		    const struct encoder_settings *encoder, const struct certificate *by,
 		    struct err *err);
 
 /*
- * Reads a segment and checks it: its name, its hash, and unless `ca` is NULL, that it is signed under
- * that CA (see signers.h).  Sets last_hash to log_entry_hash() of its last entry, which needs no key.
- * Unless `keys` is NULL, also decompresses it into `entries` and checks their indexes; keys->max is not
- * used.  -1: CORRUPT, CONFIG (no key fits), or the store's error.
+ * Reads a segment and checks it: its name, its hash, and unless `ca` is NULL, that it is signed
+ * under that CA (see signers.h).  Sets last_hash to log_entry_hash() of its last entry, which needs
+ * no key.  Unless `keys` is NULL, also decompresses it into `entries` and checks their indexes;
+ * keys->max is not used.  -1: CORRUPT, CONFIG (no key fits), or the store's error.
  */
 int wal_segment_get(struct store *wal, const struct wal_segment *segment, const char *ca,
 		    const struct decoder_settings *keys, struct buf *entries,

@@ -1,7 +1,7 @@
 /*
  * wal_state: a small document in a store that says that a cluster's WAL is expected there.  It lies
- * beside the snapshots and is never pruned, so an archive that has died is missed even when its last
- * segment is gone.  It is not signed: nothing that a restore does depends on it.
+ * beside the snapshots and is never pruned, so an archive that has died is missed even when its
+ * last segment is gone.  It is not signed: nothing that a restore does depends on it.
  */
 #pragma once
 

@@ -165,7 +165,9 @@ static const char *shared_text(const struct pki_host *host, enum shared which, b
 	return pki_host_text(host, pki_host_pki_path(host, shared_files[which][key]));
 }
 
-/* The fingerprints of its certificates and of their keys: a CA that was extended has the same key. */
+/*
+ * The fingerprints of its certificates and of their keys: a CA that was extended has the same key.
+ */
 static const char *ca_identity(struct arena *arena, const char *pem)
 {
 	char prints[FINGERPRINTS_SIZE];
@@ -176,7 +178,10 @@ static const char *ca_identity(struct arena *arena, const char *pem)
 	return arena_printf(arena, "%s %s", prints, keys ? keys : "");
 }
 
-/* The hash of sa.pub, as in the metadata, and those of all keys whose tokens the API server accepts. */
+/*
+ * The hash of sa.pub, as in the metadata, and those of all keys whose tokens the API server
+ * accepts.
+ */
 static const char *token_identity(const struct pki_host *host, const char *pem)
 {
 	static const char flag[] = "--service-account-key-file=";
@@ -237,7 +242,7 @@ static unsigned count_votes(const struct file_facts *facts, enum shared which,
 	return votes;
 }
 
-/* The name of a host that has another one, which is as likely the right one; NULL: there is none. */
+/* The name of a host whose file differs, and is as likely to be right; NULL: there is none. */
 static const char *find_rival(const struct search *s, enum shared which, const char *own)
 {
 	const struct surveyed_host *hosts = s->facts->hosts;
@@ -333,7 +338,9 @@ static const char *ca_key_path(const struct search *s, enum shared ca)
 		       : pki_host_pki_path(s->files, shared_files[ca][1]);
 }
 
-/* What is wrong with a certificate and its key; NULL: nothing.  An external CA may have many parts. */
+/*
+ * What is wrong with a certificate and its key; NULL: nothing.  An external CA may have many parts.
+ */
 static const char *check_pair(const struct search *s, const char *cert, const char *key,
 			      enum shared ca)
 {

@@ -1,7 +1,7 @@
 /*
- * file_faults: decides what is missing or wrong among the files of kubeadm's control planes.  It asks
- * nobody: survey.h reads the facts.  Only what would keep a pod or kubelet from working is a fault, so
- * an external CA or etcd, and a rotation that is under way or done, are none.
+ * file_faults: decides what is missing or wrong among the files of kubeadm's control planes.  It
+ * asks nobody: survey.h reads the facts.  Only what would keep a pod or kubelet from working is a
+ * fault, so an external CA or etcd, and a rotation that is under way or done, are none.
  */
 #pragma once
 
@@ -24,7 +24,9 @@ struct file_fault {
 	} kind;
 	const char *path;
 	const char *evidence; /* a sentence that names the file */
-	/* The part of `kubeadm init phase` that makes it, the pod of a manifest, or the key's name. */
+	/*
+	 * The part of `kubeadm init phase` that makes it, the pod of a manifest, or the key's name.
+	 */
 	const char *name;
 	const char *ca_key; /* the path of the key with which kubeadm makes it; NULL: it cannot */
 	bool minor;         /* nothing stops for it: it is repaired only together with others */
@@ -35,9 +37,10 @@ enum { FILE_FAULTS_MAX = 48 };
 /* All texts are in the arena of `files`. */
 struct surveyed_host {
 	struct pki_host files;
-	const char *unread;    /* why `files` is of no use; NULL: it was read */
-	bool is_control_plane; /* kubeadm has made it one, and not reset it; else it has no faults */
-	bool has_etcd_pod;     /* or should have one */
+	const char *unread; /* why `files` is of no use; NULL: it was read */
+	/* kubeadm has made it one, and not reset it; else it has no faults */
+	bool is_control_plane;
+	bool has_etcd_pod; /* or should have one */
 
 	/* set by file_faults_find() */
 	struct file_fault faults[FILE_FAULTS_MAX];
@@ -66,7 +69,9 @@ void file_faults_find(struct file_facts *facts);
 /* The host's fault of that file; NULL: it has none. */
 const struct file_fault *file_fault_of(const struct surveyed_host *host, const char *path);
 
-/* The name of an encryption key that the data needs and the host lacks, in its arena; NULL: none. */
+/*
+ * The name of an encryption key that the data needs and the host lacks, in its arena; NULL: none.
+ */
 const char *file_faults_lost_key(const struct file_facts *facts, const struct surveyed_host *host);
 
 /* Whether it is a minor one of admin.conf or of a CA's key, which may be missing on purpose. */
@@ -76,8 +81,8 @@ bool file_fault_is_optional(const struct file_fault *fault);
 const char *file_faults_text(const struct surveyed_host *host, struct arena *arena);
 
 /*
- * Whether those files have what repairs a fault of `host`.  Only its own earlier files have a leaf: that
- * is for the caller to see to.  A manifest must be of the same minor version of Kubernetes.
+ * Whether those files have what repairs a fault of `host`.  Only its own earlier files have a leaf:
+ * that is for the caller to see to.  A manifest must be of the same minor version of Kubernetes.
  */
 bool file_fault_fits(const struct file_fault *fault, const struct pki_host *host,
 		     const struct pki_host *files);

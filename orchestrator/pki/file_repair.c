@@ -84,8 +84,8 @@ static struct replacement keep_flag(struct arena *arena, const struct pki_host *
 }
 
 /*
- * etcd ignores --initial-cluster while it has data.  But without data, a list of one member would found
- * a new cluster, and the first node's manifest has such a list.
+ * etcd ignores --initial-cluster while it has data.  But without data, a list of one member would
+ * found a new cluster, and the first node's manifest has such a list.
  */
 static const char *make_manifest(const struct mending *m, const struct pki_host *from,
 				 const char *path)
@@ -207,7 +207,10 @@ static int repair_fault(struct mending *m, const struct file_fault *fault, struc
 	return copy_file(m, from, fault->path, how, err);
 }
 
-/* A CA's key, or admin.conf, may be missing on purpose: they return with the rest of a PKI, or on request. */
+/*
+ * A CA's key, or admin.conf, may be missing on purpose: they return with the rest of a PKI, or on
+ * request.
+ */
 static bool is_wanted(const struct mending *m, const struct file_fault *fault)
 {
 	if (!fault->minor || (fault->kind == FILE_SHARED && !text_ends(fault->path, ".key")) ||
@@ -223,8 +226,8 @@ static bool is_wanted(const struct mending *m, const struct file_fault *fault)
 }
 
 /*
- * Repairs the faults of the first kind that has any.  A host that had no encryption configuration at all
- * loses nothing if it gets one that lacks a key.
+ * Repairs the faults of the first kind that has any.  A host that had no encryption configuration
+ * at all loses nothing if it gets one that lacks a key.
  */
 static int repair_round(struct mending *m, struct err *err)
 {

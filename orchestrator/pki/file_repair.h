@@ -1,7 +1,7 @@
 /*
- * file_repair: decides how the faults of file_faults.h are repaired, and makes the new files, in memory.
- * Shared files are copied.  A manifest is copied with the host's own name and address.  Certificates
- * and kubeconfigs are left to kubeadm, unless the CA's key is kept elsewhere.
+ * file_repair: decides how the faults of file_faults.h are repaired, and makes the new files, in
+ * memory.  Shared files are copied.  A manifest is copied with the host's own name and address.
+ * Certificates and kubeconfigs are left to kubeadm, unless the CA's key is kept elsewhere.
  */
 #pragma once
 
@@ -28,8 +28,8 @@ struct host_repair {
 
 struct repair_sources {
 	/*
-	 * Saved files for which file_fault_fits(): the host's own, or for a shared file or a manifest any
-	 * host's.  *shown names them.  NULL: err says why there are none.
+	 * Saved files for which file_fault_fits(): the host's own, or for a shared file or a
+	 * manifest any host's.  *shown names them.  NULL: err says why there are none.
 	 */
 	const struct pki_host *(*stored)(void *arg, size_t host, const struct file_fault *fault,
 					 const char **shown, struct err *err);
@@ -39,8 +39,8 @@ struct repair_sources {
 };
 
 /*
- * Repairs the wanted hosts' faults in `facts`, and fills in the rest of repairs[], by host.  Expired
- * certificates are renewed, too.  -1 (UNSAFE, or as `sources`): a fault cannot be repaired.
+ * Repairs the wanted hosts' faults in `facts`, and fills in the rest of repairs[], by host.
+ * Expired certificates are renewed, too.  -1 (UNSAFE, or as `sources`): a fault cannot be repaired.
  */
 int file_repair_restore(struct file_facts *facts, const struct repair_sources *sources,
 			struct host_repair repairs[], struct err *err);
@@ -49,8 +49,8 @@ int file_repair_restore(struct file_facts *facts, const struct repair_sources *s
 int file_repair_renew(struct file_facts *facts, struct host_repair repairs[], struct err *err);
 
 /*
- * Completes repair->node.  config: the YAML of kubeadm's ClusterConfiguration; it may be NULL if there
- * are no commands.  at_once: as in REPAIR_NOTES.  -1: CONFIG.
+ * Completes repair->node.  config: the YAML of kubeadm's ClusterConfiguration; it may be NULL if
+ * there are no commands.  at_once: as in REPAIR_NOTES.  -1: CONFIG.
  */
 int file_repair_finish(const struct pki_host *files, struct host_repair *repair, const char *config,
 		       bool at_once, struct err *err);

@@ -41,8 +41,8 @@ int pki_archive_open(const struct snapshot_settings *settings, const struct snap
 		     const char *directory, struct pki_archive *out, struct err *err);
 
 /*
- * Reads the archive that a metadata file names, without pki_archive_check.  -1: CORRUPT (also if it is
- * missing), CONFIG (it has the metadata's SHA-256, but no key opens it), or the store's error.
+ * Reads the archive that a metadata file names, without pki_archive_check.  -1: CORRUPT (also if it
+ * is missing), CONFIG (it has the metadata's SHA-256, but no key opens it), or the store's error.
  */
 int pki_archive_load(struct store *store, const struct metadata *metadata,
 		     const struct snapshot_keys *keys, struct pki_archive *out, struct err *err);
@@ -55,8 +55,8 @@ int pki_archive_write(const struct pki_archive *archive, struct sink *to, struct
 
 /*
  * Looks for a host that has an API server's manifest, its CAs with their keys, the key that signs
- * tokens, and the encryption configuration; all with the fingerprints in the metadata, unless that is
- * NULL.  A CA's key that no manifest names may be kept elsewhere: see `lacks`.  -1: CORRUPT
+ * tokens, and the encryption configuration; all with the fingerprints in the metadata, unless that
+ * is NULL.  A CA's key that no manifest names may be kept elsewhere: see `lacks`.  -1: CORRUPT
  * (something is missing), UNSAFE (a fingerprint differs).
  */
 int pki_archive_check(struct pki_archive *archive, const struct metadata *metadata,

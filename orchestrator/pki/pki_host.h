@@ -16,8 +16,9 @@ struct pki_host {
 	struct arena *arena;
 	const char *name;
 	/*
-	 * Sorted by path, so a directory comes before what is in it; but not every directory has an entry.
-	 * Paths are those on the host: absolute, clean, each only once.  A NUL follows a file's data.
+	 * Sorted by path, so a directory comes before what is in it; but not every directory has an
+	 * entry.  Paths are those on the host: absolute, clean, each only once.  A NUL follows a
+	 * file's data.
 	 */
 	struct tar_entry *files;
 	size_t count, bytes;
@@ -32,8 +33,8 @@ void pki_host_release(struct pki_host *host); /* a zeroed struct is allowed */
 #define pki_host_scoped pki_host_release
 
 /*
- * Copies an entry, unless its path is there already.  Other entries move.  -1 (CORRUPT): a bad path,
- * or a limit is exceeded.
+ * Copies an entry, unless its path is there already.  Other entries move.  -1 (CORRUPT): a bad
+ * path, or a limit is exceeded.
  */
 int pki_host_add(struct pki_host *host, const struct tar_entry *entry, struct err *err);
 

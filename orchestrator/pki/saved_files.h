@@ -1,7 +1,8 @@
 /*
  * saved_files: the control plane's files in a store, for a cluster that has lost some of its own.
- * Whoever may write to the store can add files, and these name what runs as root.  So they count only
- * if they have the key of the cluster's CA; or, if that is external, are signed under its etcd CA.
+ * Whoever may write to the store can add files, and these name what runs as root.  So they count
+ * only if they have the key of the cluster's CA; or, if that is external, are signed under its etcd
+ * CA.
  */
 #pragma once
 

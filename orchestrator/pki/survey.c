@@ -157,8 +157,8 @@ static const char *read_catalog(struct file_facts *facts, const struct discovery
 }
 
 /*
- * Reading every value is costly, so it is done only if a host lacks a key that is known elsewhere.  If
- * it cannot be done, the newest snapshot stands for the data.
+ * Reading every value is costly, so it is done only if a host lacks a key that is known elsewhere.
+ * If it cannot be done, the newest snapshot stands for the data.
  */
 static const char *find_needed_keys(const struct file_facts *facts, const struct discovery *d,
 				    const char *saved_keys)

@@ -8,7 +8,9 @@
 #include "pki/file_faults.h"
 #include "store/catalog.h"
 
-/* What a diagnosis needs of one host.  The sentences do not name it.  All NULL: nothing is known. */
+/*
+ * What a diagnosis needs of one host.  The sentences do not name it.  All NULL: nothing is known.
+ */
 struct host_files {
 	const char *wrong; /* "/etc/kubernetes/pki/ca.crt is missing, and 12 more files are ..." */
 	/* Where repair files would take all of them from: "cp-2", "the store", "kubeadm". */
@@ -20,9 +22,10 @@ struct host_files {
 };
 
 /*
- * Fills out[] by host, with strings in d's arena.  Nodes may have failed, and `catalog` may be NULL.
- * A healthy node costs two commands.  Only if an API server lacks a key that another one or the store
- * has, all values in etcd are read.  A node that was reset, or is not kubeadm's, has no findings.
+ * Fills out[] by host, with strings in d's arena.  Nodes may have failed, and `catalog` may be
+ * NULL.  A healthy node costs two commands.  Only if an API server lacks a key that another one or
+ * the store has, all values in etcd are read.  A node that was reset, or is not kubeadm's, has no
+ * findings.
  */
 void pki_survey(const struct discovery *d, const struct catalog *catalog,
 		struct host_files out[CLUSTER_MEMBERS_MAX]);
@@ -32,15 +35,16 @@ struct file_facts *file_facts_read(const struct discovery *d, const struct catal
 void file_facts_scoped(struct file_facts **facts); /* wipes them; NULL is allowed */
 
 /*
- * Whether kubeadm has made a host with these files a control plane.  One that has lost etcd's manifest
- * must be known to have its data.  external_etcd: the cluster's members run on hosts of their own.
+ * Whether kubeadm has made a host with these files a control plane.  One that has lost etcd's
+ * manifest must be known to have its data.  external_etcd: the cluster's members run on hosts of
+ * their own.
  */
 bool survey_is_control_plane(const struct pki_host *files, const struct host *found,
 			     bool external_etcd);
 
 /*
- * Whether a snapshot seems to be of this cluster: by its CA, or by the nodes' addresses if none of them
- * has a good CA.  That is no proof.
+ * Whether a snapshot seems to be of this cluster: by its CA, or by the nodes' addresses if none of
+ * them has a good CA.  That is no proof.
  */
 bool file_facts_match(const struct file_facts *facts, const struct discovery *d,
 		      const struct catalog_entry *entry);

@@ -7,10 +7,10 @@
 #include "store/verify.h"
 
 /*
- * Adds a check to v: the archive matches the metadata's size and SHA-256, decrypts, has files of every
- * member whose host was read, and passes pki_archive_check.  Without a key it checks only size and
- * SHA-256, and says so.  Does nothing if the metadata has no archive.  -1: CORRUPT (also if the
- * archive is missing), CONFIG (no key matches), or the store's error.
+ * Adds a check to v: the archive matches the metadata's size and SHA-256, decrypts, has files of
+ * every member whose host was read, and passes pki_archive_check.  Without a key it checks only
+ * size and SHA-256, and says so.  Does nothing if the metadata has no archive.  -1: CORRUPT (also
+ * if the archive is missing), CONFIG (no key matches), or the store's error.
  */
 int verify_pki(struct verification *v, struct store *store, const struct metadata *metadata,
 	       const struct snapshot_keys *keys, struct err *err);

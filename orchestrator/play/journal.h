@@ -16,16 +16,16 @@ struct journal;
 char *journal_dir(const char *directory);
 
 /*
- * Creates <directory>/<cluster>/<run>.jsonl (0600 in directories of 0700) and writes the header.  directory:
- * as of journal_dir, here and below.  NULL: FILE.
+ * Creates <directory>/<cluster>/<run>.jsonl (0600 in directories of 0700) and writes the header.
+ * directory: as of journal_dir, here and below.  NULL: FILE.
  */
 struct journal *journal_new(const char *directory, const char *cluster, const char *run,
 			    const struct tree *header, struct err *err);
 
 /*
- * Opens the journal of a run that is resumed, or creates one when the local machine has none.  A file
- * that is damaged, of another version or of another run is left alone, and <run>.2.jsonl, ... is
- * taken.  NULL: FILE; UNSAFE, when another process plays the run.
+ * Opens the journal of a run that is resumed, or creates one when the local machine has none.  A
+ * file that is damaged, of another version or of another run is left alone, and <run>.2.jsonl, ...
+ * is taken.  NULL: FILE; UNSAFE, when another process plays the run.
  */
 struct journal *journal_reopen(const char *directory, const char *cluster, const char *run,
 			       const struct tree *header, struct err *err);
@@ -34,8 +34,8 @@ const char *journal_path(const struct journal *journal);
 
 /*
  * Adds {"time","event","step","node","error"} and syncs.  event: begin, ok, failed, undo, undone,
- * commit, end, finish.  NULL parts are left out.  -1: FILE. Before the commit the caller must stop then; an
- * undo, and what follows the commit, go on.
+ * commit, end, finish.  NULL parts are left out.  -1: FILE. Before the commit the caller must stop
+ * then; an undo, and what follows the commit, go on.
  */
 int journal_add(struct journal *journal, const char *event, const char *step, const char *node,
 		const char *error, struct err *err);

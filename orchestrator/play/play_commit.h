@@ -15,7 +15,7 @@ int play_check_holder(struct play *play, struct err *err);
 /*
  * Marks every node that is not left out; a node that cannot be marked is left out from then on.
  *
- * True: more than half of the members are marked, so that no quorum can be without the mark, and the
- * steps after the commit may begin.  err is set when a node was left out here.
+ * True: more than half of the members are marked, so that no quorum can be without the mark, and
+ * the steps after the commit may begin.  err is set when a node was left out here.
  */
 bool play_note_commit(struct play *play, bool left_out[], struct err *err);

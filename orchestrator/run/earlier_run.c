@@ -61,8 +61,8 @@ static uint64_t new_cluster_id(const struct earlier_run *earlier)
 }
 
 /*
- * Nodes without the run's directory have finished the run (and were cleaned since) if they serve the
- * cluster that it created, or the same cluster as a node that has noted the commit.
+ * Nodes without the run's directory have finished the run (and were cleaned since) if they serve
+ * the cluster that it created, or the same cluster as a node that has noted the commit.
  */
 static bool others_finished(const struct discovery *discovery, const struct earlier_run *earlier)
 {
@@ -85,8 +85,8 @@ static bool others_finished(const struct discovery *discovery, const struct earl
 }
 
 /*
- * The nodes without the run's directory, when etcd answers on none of them: nothing shows whether they
- * finished the run or undid it.
+ * The nodes without the run's directory, when etcd answers on none of them: nothing shows whether
+ * they finished the run or undid it.
  */
 static const char *undecided_nodes(const struct discovery *discovery,
 				   const struct earlier_run *earlier)
@@ -174,8 +174,8 @@ int earlier_run_merge(const struct discovery *discovery, const bool asked[],
 	if (gone && !earlier->committed) {
 		earlier->undecided = undecided_nodes(discovery, earlier);
 		/*
-		 * every node had the directory before the first step: one that lacks it now has undone
-		 * the run
+		 * every node had the directory before the first step: one that lacks it now has
+		 * undone the run
 		 */
 		if (earlier->phase >= PHASE_STAGED)
 			earlier->undoing = true;

@@ -1,6 +1,6 @@
 /*
- * scratch: a private directory in which etcd, its restore tool or an API server run on a copy of the
- * data, each under a memory limit.  Drill, browse and replay use it.  It has two drivers:
+ * scratch: a private directory in which etcd, its restore tool or an API server run on a copy of
+ * the data, each under a memory limit.  Drill, browse and replay use it.  It has two drivers:
  * scratch_node.c and scratch_local.c.
  *
  * All functions run on the worker of `node`, see fleet_run_on().  A `file` is relative to the
@@ -33,8 +33,8 @@ struct scratch_program {
 	const char *title;       /* for messages: "the drill's etcd" */
 	const char *const *args; /* at most SCRATCH_ARGS_MAX; ends with NULL */
 	/*
-	 * Of its heap: Linux refuses it more (RLIMIT_DATA), and Go collects its garbage before that.
-	 * On a node, what `start` starts also gets a cgroup with this limit.
+	 * Of its heap: Linux refuses it more (RLIMIT_DATA), and Go collects its garbage before
+	 * that.  On a node, what `start` starts also gets a cgroup with this limit.
 	 */
 	uint64_t memory_max;
 	int input_fd; /* local only: its standard input; 0: none */
@@ -46,7 +46,9 @@ struct scratch_program {
 
 enum { SCRATCH_ARGS_MAX = 40, SCRATCH_VERSION_SIZE = 32 };
 
-/* Why a program has ended: by itself, at its own memory limit, or because the host had no memory. */
+/*
+ * Why a program has ended: by itself, at its own memory limit, or because the host had no memory.
+ */
 enum scratch_end { SCRATCH_EXITED, SCRATCH_OVER_LIMIT, SCRATCH_NO_MEMORY };
 
 typedef int scratch_program_fn(struct scratch *s, const struct scratch_program *program,
@@ -66,7 +68,9 @@ struct scratch_driver {
 	scratch_program_fn *stop;  /* kills it if it runs, and waits until it is gone */
 	int (*is_running)(struct scratch *s, const struct scratch_program *program,
 			  uint64_t deadline, bool *running, struct err *err);
-	/* Appends its log: at least Go's fatal error, or else the last line.  Nothing on an error. */
+	/*
+	 * Appends its log: at least Go's fatal error, or else the last line.  Nothing on an error.
+	 */
 	void (*read_log)(struct scratch *s, const struct scratch_program *program, struct buf *out);
 	/* What the kernel's log says of its end; NULL: that log cannot be read. */
 	enum scratch_end (*why_killed)(struct scratch *s, const struct scratch_program *program);
@@ -95,8 +99,8 @@ struct scratch_settings {
 
 /*
  * Makes *directory on the local machine, with `kind` in its name and with SCRATCH_ETCD and
- * SCRATCH_ETCDUTL in it.  These are the programs of the settings; else etcdutl is sought beside etcd,
- * and both on the PATH.  The caller sets out->node, and removes *directory even on failure.
+ * SCRATCH_ETCDUTL in it.  These are the programs of the settings; else etcdutl is sought beside
+ * etcd, and both on the PATH.  The caller sets out->node, and removes *directory even on failure.
  * -1: FILE, with CAUSE_MISSING if a program is not found.
  */
 int scratch_local_open(const struct scratch_settings *settings, const char *kind,

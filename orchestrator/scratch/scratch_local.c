@@ -231,7 +231,9 @@ const struct scratch_driver scratch_local_driver = {
 	.remove = remove_file,
 };
 
-/* Links the program into the directory.  One on a noexec mount, such as an image volume, is copied. */
+/*
+ * Links the program into the directory.  One on a noexec mount, such as an image volume, is copied.
+ */
 static int add_program(struct scratch *s, const char *program, const char *file, struct err *err)
 {
 	scoped(mem) char *found = child_program(program), *link = scratch_path(s, file);

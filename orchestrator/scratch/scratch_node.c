@@ -84,8 +84,8 @@ static int run(struct scratch *s, const struct scratch_program *program, uint64_
 }
 
 /*
- * "kubectl-etcd-backup-20261121t104107-7f3a-drill-etcd.service".  With the prefix "etcd-backup-", our
- * package's settings in etcd-backup-.service.d would apply to these units, too.
+ * "kubectl-etcd-backup-20261121t104107-7f3a-drill-etcd.service".  With the prefix "etcd-backup-",
+ * our package's settings in etcd-backup-.service.d would apply to these units, too.
  */
 static char *unit_name(const struct scratch *s, const struct scratch_program *program)
 {

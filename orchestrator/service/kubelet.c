@@ -44,7 +44,8 @@ static int look_for_pods(struct node *node, const char *const pods[], uint64_t d
 /*
  * When kubelet has cleaned up a pod, the cgroup is gone and the directory stays for a while.  If
  * housekeeping has removed both early, the pod ends only with kubelet's next look at its containers
- * (kubernetes 1.37, pkg/kubelet/pod_workers.go, podWorkerLoop), and we can only wait until *sure_at.
+ * (kubernetes 1.37, pkg/kubelet/pod_workers.go, podWorkerLoop), and we can only wait until
+ * *sure_at.
  */
 static bool have_ended(const char *const pods[], const unsigned signs[], uint64_t *sure_at)
 {

@@ -5,12 +5,12 @@
  * the process exits.  A manifest that returns earlier waits for kubelet's next pass, 10 to 15 s
  * later (kubernetes 1.37, pkg/kubelet/pod_workers.go, allowPodStart).
  *
- * A kubelet that has not reached the API since it started never cleans up a pod, so the new pod never
- * starts (pkg/kubelet/kubelet.go, deletePod).  That is the state after a reboot during an outage.
- * Only a restart makes it forget the old pod.  Other pods keep running.
+ * A kubelet that has not reached the API since it started never cleans up a pod, so the new pod
+ * never starts (pkg/kubelet/kubelet.go, deletePod).  That is the state after a reboot during an
+ * outage.  Only a restart makes it forget the old pod.  Other pods keep running.
  *
- * `pods` are some of the service's programs.  All functions also return 0 when kubelet is too slow: later steps
- * find out whether the pods serve.  Errors are those of node_run.
+ * `pods` are some of the service's programs.  All functions also return 0 when kubelet is too slow:
+ * later steps find out whether the pods serve.  Errors are those of node_run.
  */
 #pragma once
 

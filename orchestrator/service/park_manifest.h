@@ -1,9 +1,9 @@
 /*
  * park_manifest: takes the manifests of static pods out of kubelet's directory, and puts them back.
  *
- * The originals are parked in the run's directory, on the same file system.  When the run starts the
- * pods again, copies with an annotation go back in their place: the annotation gives the pod a new
- * UID.  With its old UID kubelet would remember its back-off, and a pod that was stopped a few
+ * The originals are parked in the run's directory, on the same file system.  When the run starts
+ * the pods again, copies with an annotation go back in their place: the annotation gives the pod a
+ * new UID.  With its old UID kubelet would remember its back-off, and a pod that was stopped a few
  * times lately would start after minutes.
  *
  * The service's programs are the names of manifests without ".yaml".  They are
@@ -36,7 +36,9 @@ struct manifest_place {
 int find_manifests(const struct service *s, uint64_t deadline, struct manifest_place out[PODS_MAX],
 		   struct err *err);
 
-/* Moves the manifests out of kubelet's directory.  `at` comes from find_manifests, here and below. */
+/*
+ * Moves the manifests out of kubelet's directory.  `at` comes from find_manifests, here and below.
+ */
 int park_manifests(const struct service *s, const struct manifest_place at[PODS_MAX],
 		   uint64_t deadline, struct err *err);
 

@@ -36,8 +36,8 @@ int probe_static_pod(struct node *node, const char *program, const char *const c
 		     uint64_t deadline, struct pids *out, struct err *err);
 /*
  * Finds the etcd that runs as this member: it has the member's database open.  One in the member's
- * own container or unit counts, too: it is about to open the database, or somebody has deleted that.  A
- * --name proves nothing.
+ * own container or unit counts, too: it is about to open the database, or somebody has deleted
+ * that.  A --name proves nothing.
  */
 int probe_etcd(struct node *node, const struct member *member, uint64_t deadline, struct pids *out,
 	       struct err *err);
@@ -74,8 +74,8 @@ unsigned probe_parse_listening(const char *text, const unsigned wanted[]);
 size_t probe_parse_inodes(const char *text, unsigned port, uint64_t out[], size_t max);
 
 /*
- * *avail: free bytes on the file system of that directory, which need not exist yet.  -1: REMOTE, also
- * when there is less than `need` (CAUSE_NO_SPACE).
+ * *avail: free bytes on the file system of that directory, which need not exist yet.  -1: REMOTE,
+ * also when there is less than `need` (CAUSE_NO_SPACE).
  */
 int probe_space(struct node *node, const char *directory, uint64_t need, uint64_t deadline,
 		uint64_t *avail, struct err *err);
@@ -96,10 +96,10 @@ int probe_wal_ids(struct node *node, const char *wal_directory, uint64_t deadlin
 		  uint64_t *member_id, uint64_t *cluster_id, struct err *err);
 
 /*
- * Root will work in the member's directories: nobody else may be able to replace a part of their paths
- * meanwhile.  -1: UNSAFE, for a directory that others may write to, or a symbolic link or a directory
- * above the data dir that is not root's.  Directories that do not exist yet are no error.  member NULL:
- * the host has none.
+ * Root will work in the member's directories: nobody else may be able to replace a part of their
+ * paths meanwhile.  -1: UNSAFE, for a directory that others may write to, or a symbolic link or a
+ * directory above the data dir that is not root's.  Directories that do not exist yet are no error.
+ * member NULL: the host has none.
  */
 int probe_safe_member(struct node *node, const struct member *member, uint64_t deadline,
 		      struct err *err);
@@ -108,8 +108,8 @@ enum dir_role {
 	DIR_OF_ROOT,
 	DIR_OF_ETCD, /* the data dir or WAL dir itself: it may belong to etcd's user */
 	/*
-	 * On the way to the manifests: any owner and group will do, as kubespray's user "kube".  Who
-	 * can write a manifest is root already.
+	 * On the way to the manifests: any owner and group will do, as kubespray's user "kube".
+	 * Who can write a manifest is root already.
 	 */
 	DIR_OF_KUBELET,
 };

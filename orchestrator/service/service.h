@@ -1,11 +1,11 @@
 /*
  * service: how a role runs on one host.  A driver reads its settings, stops it so that nothing
- * starts it again, and starts it.  There are two: static_pod.c and systemd.c.  Steps use this header
- * only, and never ask which driver it is.
+ * starts it again, and starts it.  There are two: static_pod.c and systemd.c.  Steps use this
+ * header only, and never ask which driver it is.
  *
- * What a driver must remember lies in the run's directory on the host, so each of its functions can be
- * called again after it was cut off, also by another process.  Errors are those of node_run, unless
- * said otherwise.
+ * What a driver must remember lies in the run's directory on the host, so each of its functions can
+ * be called again after it was cut off, also by another process.  Errors are those of node_run,
+ * unless said otherwise.
  */
 #pragma once
 
@@ -60,12 +60,17 @@ struct service_end {
 typedef int service_fn(const struct service *service, uint64_t deadline, struct err *err);
 
 struct service_driver {
-	/* Whether it can be stopped and started.  Changes nothing.  -1: UNSAFE or REMOTE, with a hint. */
+	/*
+	 * Whether it can be stopped and started.  Changes nothing.  -1: UNSAFE or REMOTE, with a
+	 * hint.
+	 */
 	struct service_check {
 		const char *name; /* NULL: unused */
 		service_fn *run;
 	} checks[2];
-	/* The settings of its next start.  out->source NULL: the host lacks it.  -1: also CONFIG. */
+	/*
+	 * The settings of its next start.  out->source NULL: the host lacks it.  -1: also CONFIG.
+	 */
 	int (*settings)(const struct service *service, struct arena *arena, uint64_t deadline,
 			struct settings *out, struct err *err);
 	/* Does what is slow about stopping and starting, while the service runs on. */
@@ -78,11 +83,10 @@ struct service_driver {
 	/* Does not wait until it serves: a member needs the others for that. */
 	service_fn *start;
 	/*
-	 * For an etcd that is stopped and has no data: its next start joins the running cluster that has
-	 * these members ("name=url,..."), whatever its own settings say.  With NULL it only checks that
-	 * this can be done.  In an undo it outlasts the run, and may instead keep etcd from starting
-	 * without data.
-	 * -1: also UNSAFE, with a hint.
+	 * For an etcd that is stopped and has no data: its next start joins the running cluster
+	 * that has these members ("name=url,..."), whatever its own settings say.  With NULL it
+	 * only checks that this can be done.  In an undo it outlasts the run, and may instead keep
+	 * etcd from starting without data.  -1: also UNSAFE, with a hint.
 	 */
 	int (*join)(const struct service *service, const char *members, uint64_t deadline,
 		    struct err *err);
@@ -91,16 +95,18 @@ struct service_driver {
 	/* Removes what `prepare` and `join` have put outside the run's directory; NULL: nothing. */
 	service_fn *finish;
 	/*
-	 * Appends the number of its restarts, a newline, and its last fatal line or else its last line.
-	 * Nothing if it has not ended since it was started, and since that file (NULL: none) was written.
+	 * Appends the number of its restarts, a newline, and its last fatal line or else its last
+	 * line.  Nothing if it has not ended since it was started, and since that file (NULL: none)
+	 * was written.
 	 */
 	int (*read_end)(const struct service *service, const char *since, uint64_t deadline,
 			struct buf *out, struct err *err);
 	/* Where its whole log is, for people; a new string. */
 	char *(*log_place)(const struct service *service);
 	/*
-	 * For etcd.  *root: a directory that has the tools that came with it, whether it runs or not; a new
-	 * string.  It may be there only until return_tools (NULL: for good).  -1: also REMOTE.
+	 * For etcd.  *root: a directory that has the tools that came with it, whether it runs or
+	 * not; a new string.  It may be there only until return_tools (NULL: for good).  -1: also
+	 * REMOTE.
 	 */
 	int (*lend_tools)(const struct service *service, uint64_t deadline, char **root,
 			  struct err *err);

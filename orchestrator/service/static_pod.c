@@ -1,6 +1,6 @@
 /*
- * static_pod: the driver for kubeadm's pods.  One is stopped by moving its manifest out of kubelet's
- * directory, and started by putting the manifest back.
+ * static_pod: the driver for kubeadm's pods.  One is stopped by moving its manifest out of
+ * kubelet's directory, and started by putting the manifest back.
  */
 #include "base/clock.h"
 #include "base/digest.h"
@@ -113,12 +113,16 @@ static int make_way(const struct service *s, const char *const stopped[], uint64
 {
 	const struct service api = service_apiserver(s->node, &(struct apiserver){ .port = 0 });
 
-	/* controllers start after the API server: once kubelet reaches it, it cleans up by itself */
+	/*
+	 * controllers start after the API server: once kubelet reaches it, it cleans up by itself
+	 */
 	if (s->optional)
 		return kubelet_wait_ended(s, stopped, deadline, err);
 	if (kubelet_release_pods(s, stopped, deadline, err))
 		return -1;
-	/* the old kubelet may have started a container once more, and the new one leaves it alone */
+	/*
+	 * the old kubelet may have started a container once more, and the new one leaves it alone
+	 */
 	if (!s->memory->kubelet_restarted)
 		return 0;
 	/* an undo does not wait: a process that cannot be killed may be the reason for it */
@@ -150,7 +154,9 @@ static int start(const struct service *s, uint64_t deadline, struct err *err)
 	return count && !s->optional ? kubelet_wait_started(s, stopped, deadline, err) : 0;
 }
 
-/* The log's name is the number of restarts.  A line has the message after time, stream and a flag. */
+/*
+ * The log's name is the number of restarts.  A line has the message after time, stream and a flag.
+ */
 static int read_end(const struct service *s, const char *since, uint64_t deadline, struct buf *out,
 		    struct err *err)
 {
@@ -242,8 +248,8 @@ static int lend_from_pod(const struct service *s, uint64_t deadline, char **root
 }
 
 /*
- * A pod also proves that kubelet can start etcd again, before a cluster that serves is stopped.  One
- * that is down has nothing to lose, and its kubelets wait for the API: so try without them.
+ * A pod also proves that kubelet can start etcd again, before a cluster that serves is stopped.
+ * One that is down has nothing to lose, and its kubelets wait for the API: so try without them.
  */
 static int lend_tools(const struct service *s, uint64_t deadline, char **root, struct err *err)
 {

@@ -158,7 +158,9 @@ static int is_held(const struct service *s, uint64_t deadline, bool *held, struc
 	return has_file(s, HELD, deadline, held, err);
 }
 
-/* With Type=notify, systemctl would wait for a quorum.  A unit that failed too often needs a reset. */
+/*
+ * With Type=notify, systemctl would wait for a quorum.  A unit that failed too often needs a reset.
+ */
 static int start(const struct service *s, uint64_t deadline, struct err *err)
 {
 	scoped(mem) char *held = service_path(s->run, HELD),
@@ -296,7 +298,9 @@ static int read_end(const struct service *s, const char *since, uint64_t deadlin
 		    struct err *err)
 {
 	scoped(buf) struct buf text = BUF_INIT(out->max);
-	/* the start has changed this directory: the run's own kill, and all before it, do not count */
+	/*
+	 * the start has changed this directory: the run's own kill, and all before it, do not count
+	 */
 	scoped(mem) char *started = since ? service_path(s->run, "parked") : NULL;
 	char *line;
 

@@ -14,8 +14,8 @@ struct unit {
 	const char *pid;     /* of its main process; NULL: it has none */
 	bool needs_reload;   /* its files have changed since systemd read them */
 	/*
-	 * Those of its next start: from ExecStart, Environment, EnvironmentFile and --config-file.  If
-	 * the unit does not tell them: those of its main process, if that is etcd.
+	 * Those of its next start: from ExecStart, Environment, EnvironmentFile and --config-file.
+	 * If the unit does not tell them: those of its main process, if that is etcd.
 	 */
 	struct settings settings;
 	struct tree *files; /* list: its file and drop-ins, EnvironmentFiles and --config-file */
@@ -23,7 +23,9 @@ struct unit {
 	struct err unfit; /* why a run cannot stop and start it, with a hint; code NONE: it can */
 };
 
-/* Strings are in the arena.  -1: CONFIG (no such unit; an unreadable --config-file), as node_run. */
+/*
+ * Strings are in the arena.  -1: CONFIG (no such unit; an unreadable --config-file), as node_run.
+ */
 int unit_read(struct node *node, const char *name, struct arena *arena, uint64_t deadline,
 	      struct unit *out, struct err *err);
 

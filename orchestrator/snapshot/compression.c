@@ -1,4 +1,7 @@
-/* One thread compresses into a ring.  For each reader another thread copies from the ring to a pipe. */
+/*
+ * One thread compresses into a ring.  For each reader another thread copies from the ring to a
+ * pipe.
+ */
 #include "snapshot/compression.h"
 
 #include "base/file.h"
@@ -113,8 +116,8 @@ static int compress_frame(struct compressor *compressor, struct sink *stage, cha
 }
 
 /*
- * After a frame of `bytes` that took `busy_ms` to compress, `ms` after the start: down if the readers
- * have run dry, up if they need more than twice as long for it.
+ * After a frame of `bytes` that took `busy_ms` to compress, `ms` after the start: down if the
+ * readers have run dry, up if they need more than twice as long for it.
  */
 static int next_level(const struct compressor *compressor, int level, uint64_t bytes,
 		      uint64_t busy_ms, uint64_t ms)
@@ -248,7 +251,10 @@ struct compressed *compressed_open(int file, uint64_t size, enum compress_kind k
 	return reader;
 }
 
-/* Takes the reader off its list; and the compressor off its own, if that was its last.  True then. */
+/*
+ * Takes the reader off its list.  If it was the last reader, takes the compressor off its list too,
+ * and returns true.
+ */
 static bool leave(const struct compressed *reader)
 {
 	struct compressor *compressor = reader->compressor, **link = &compressors;

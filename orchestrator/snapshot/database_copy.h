@@ -27,9 +27,9 @@ int database_copy_begin(struct node *node, struct database_copy *copy, uint64_t 
 			struct err *err);
 
 /*
- * Passes the database and its hash to call->on_data, as etcd_snapshot_gzip() does.  The node's zstd or
- * gzip compresses it for the link, as `compressor` says.  -1: CORRUPT (the file is too short, etcd has
- * changed it, or the compressor has), the node's error, or that of on_data.
+ * Passes the database and its hash to call->on_data, as etcd_snapshot_gzip() does.  The node's zstd
+ * or gzip compresses it for the link, as `compressor` says.  -1: CORRUPT (the file is too short,
+ * etcd has changed it, or the compressor has), the node's error, or that of on_data.
  */
 int database_copy_stream(struct node *node, struct database_copy *copy,
 			 enum compress_kind compressor, const struct snapshot_call *call,

@@ -1,6 +1,6 @@
 /*
- * encode: the pipeline from a snapshot to its store. One thread compresses; another encrypts, hashes
- * and stores.
+ * encode: the pipeline from a snapshot to its store. One thread compresses; another encrypts,
+ * hashes and stores.
  */
 #pragma once
 
@@ -27,8 +27,8 @@ int compress_parse(const char *text, struct compress_choice *out, struct err *er
 
 /*
  * `to` is borrowed: threads of the encoder write to it until its `end` has returned 0, or until
- * encoder_release().  -1: CONFIG (the keys), FILE (no thread could be started).  Call encoder_release()
- * in either case.
+ * encoder_release().  -1: CONFIG (the keys), FILE (no thread could be started).  Call
+ * encoder_release() in either case.
  */
 int encoder_init(struct encoder *encoder, const struct encoder_settings *settings, struct sink *to,
 		 struct err *err);

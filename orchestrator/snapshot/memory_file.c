@@ -40,7 +40,9 @@ static int append(struct memory_file *m, const void *data, size_t len, struct er
 		return m->dir ? hint_tmpdir(err) : -1;
 	}
 	m->size += len;
-	/* Pages count as our memory until the disk has them, and cgroup v1 does not slow us down. */
+	/*
+	 * Pages count as our memory until the disk has them, and cgroup v1 does not slow us down.
+	 */
 	if (m->dir && m->size % UNWRITTEN_MAX < len)
 		(void)sync_file_range(m->fd, 0, 0,
 				      SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE);

@@ -1,7 +1,8 @@
 /*
- * memory_file: an in-memory file, which keeps the plaintext of a snapshot off the disk.  When memory
- * is short it moves, with a warning, to a private file without a name: in TMPDIR, or if that is not
- * set in /var/tmp or /tmp.  Systems without in-memory files (macOS) always use a private directory.
+ * memory_file: an in-memory file, which keeps the plaintext of a snapshot off the disk.  When
+ * memory is short it moves, with a warning, to a private file without a name: in TMPDIR, or if that
+ * is not set in /var/tmp or /tmp.  Systems without in-memory files (macOS) always use a private
+ * directory.
  */
 #pragma once
 

@@ -14,7 +14,8 @@ enum { METADATA_MAX = 1024 * 1024, METADATA_TAGS_MAX = 32 };
 /* A compressed or encrypted object in the store. */
 struct metadata_stored {
 	/*
-	 * File name next to the metadata. NULL: stored plain, under the metadata's name minus ".json".
+	 * File name next to the metadata. NULL: stored plain, under the metadata's name minus
+	 * ".json".
 	 */
 	const char *name;
 	const char *sha256;      /* hex */
@@ -39,8 +40,8 @@ enum metadata_fingerprint {
 struct metadata {
 	/*
 	 * Name, id, CA fingerprint, Kubernetes version, and all members that etcd listed. If a
-	 * member's node could not be read, it has no data_dir, and only name and peer_url are always set
-	 * to be set.
+	 * member's node could not be read, it has no data_dir, and only name and peer_url are
+	 * always set to be set.
 	 */
 	struct cluster cluster;
 	const char *etcd_version;
@@ -87,7 +88,9 @@ struct metadata {
 /* Returns NULL for a valid tag, otherwise a phrase such as "has a control character". */
 const char *metadata_tag_error(const char *text, size_t len);
 
-/* Whether it is known that the snapshot's recipients are not those of that age_recipients_hash(). */
+/*
+ * Whether it is known that the snapshot's recipients are not those of that age_recipients_hash().
+ */
 bool metadata_has_other_recipients(const struct metadata *metadata, const char *hash);
 
 /* Writes the metadata as JSON: kind SnapshotMetadata, apiVersion etcd-backup/v1. */

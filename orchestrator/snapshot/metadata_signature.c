@@ -6,7 +6,8 @@
 
 /*
  * The same key signs TLS handshakes.  In TLS 1.2 the peer chooses the first 32 bytes of what is
- * signed, so this is longer than that.  Stored signatures cover these very bytes: never change them.
+ * signed, so this is longer than that.  Stored signatures cover these very bytes: never change
+ * them.
  */
 static const char context[] =
 	"kubectl-etcd-backup: the signature of a snapshot's recipe, version 1\n";

@@ -8,7 +8,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* `done` of `size` bytes (0: not known) have passed in `ms`.  `done` is 0 when the transfer is over. */
+/*
+ * `done` of `size` bytes (0: not known) have passed in `ms`.  `done` is 0 when the transfer is
+ * over.
+ */
 typedef void meter_display(uint64_t done, uint64_t size, uint64_t ms);
 
 /* Call once, before any thread starts.  Without a display, a meter does nothing. */

@@ -1,7 +1,7 @@
 /*
  * upload: sends a large file to a node.  It is compressed on the way when that makes it much
- * smaller and the node has zstd or gzip: the network between the operator and the nodes is often the
- * slowest part of a restore.
+ * smaller and the node has zstd or gzip: the network between the operator and the nodes is often
+ * the slowest part of a restore.
  */
 #pragma once
 
@@ -14,7 +14,9 @@ int upload_file(struct node *node, int fd, uint64_t size, const char *path, unsi
 
 /* --- its parts, for relay.c */
 
-/* About how many bytes are left of the file when it is compressed; `size` if that is not worth it. */
+/*
+ * About how many bytes are left of the file when it is compressed; `size` if that is not worth it.
+ */
 uint64_t upload_estimate(int fd, uint64_t size);
 
 /* How to compress the file for this node.  -1: as node_run. */

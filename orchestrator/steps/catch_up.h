@@ -1,10 +1,11 @@
 /*
- * catch_up: keeps what a cluster writes between the plan of `restore --at last` and the stop of etcd.
+ * catch_up: keeps what a cluster writes between the plan of `restore --at last` and the stop of
+ * etcd.
  *
- * These entries of the old WAL are appended, as committed ones, to the WAL of each staged member, and
- * the new etcd applies them when it starts.  So nothing is replayed or built again during the outage.
- * The old WAL stays where it is until the swap, so a resume reads it again and needs nothing from
- * the process before it.
+ * These entries of the old WAL are appended, as committed ones, to the WAL of each staged member,
+ * and the new etcd applies them when it starts.  So nothing is replayed or built again during the
+ * outage.  The old WAL stays where it is until the swap, so a resume reads it again and needs
+ * nothing from the process before it.
  */
 #pragma once
 
@@ -19,7 +20,9 @@ struct wal_reach {
 		REACH_UNREADABLE, /* it may have anything */
 		REACH_CONTINUES,
 	} kind;
-	/* The last entry that is known to be committed, and the last of all.  Only term and index. */
+	/*
+	 * The last entry that is known to be committed, and the last of all.  Only term and index.
+	 */
 	struct wal_mark committed, last;
 };
 
@@ -29,13 +32,15 @@ struct catch_up_choice {
 };
 
 /*
- * Chooses the WAL that has every acknowledged write.  -1 (UNSAFE): some may be in a WAL that was not
- * read, or that is gone.
+ * Chooses the WAL that has every acknowledged write.  -1 (UNSAFE): some may be in a WAL that was
+ * not read, or that is gone.
  */
 int catch_up_choose(const struct wal_reach reach[], size_t count, struct catch_up_choice *out,
 		    struct err *err);
 
-/* The highest revision that at least `members` members had when the API servers had stopped; or 0. */
+/*
+ * The highest revision that at least `members` members had when the API servers had stopped; or 0.
+ */
 uint64_t catch_up_last_revision(const struct play_ctx *ctx, size_t members);
 
 /* Sets play_node.last_revision to what note-revision has left on the node, if anything. */

@@ -68,12 +68,16 @@ int drill_cluster(struct cluster *cluster, const struct play_drill *drill, struc
 /* Where the drill's programs run on that node.  It belongs to the context. */
 struct scratch *drill_scratch(struct node *node, const struct play_ctx *ctx);
 
-/* The drill's etcd, or with `server` its API server, without arguments.  The limit is twice its need. */
+/*
+ * The drill's etcd, or with `server` its API server, without arguments.  The limit is twice its
+ * need.
+ */
 struct scratch_program drill_program(const struct play_ctx *ctx, bool server);
 
 /*
- * step_drill_local.c: what takes the place of a step of playbooks/drill.yaml in `drill --local`; NULL:
- * nothing.  Each member's data_dir must have the member's name, in the directory of drill->local.
+ * step_drill_local.c: what takes the place of a step of playbooks/drill.yaml in `drill --local`;
+ * NULL: nothing.  Each member's data_dir must have the member's name, in the directory of
+ * drill->local.
  */
 const struct step_type *drill_local_step(const struct step_type *type);
 

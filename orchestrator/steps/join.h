@@ -1,8 +1,9 @@
 /*
  * join: the steps that make a host a new member of a cluster that serves.
  *
- * Such a run has one host.  It asks the other members from there, with its own member's certificate,
- * and leaves nothing on their hosts.  So if that host is lost half-way, no lock stays behind.
+ * Such a run has one host.  It asks the other members from there, with its own member's
+ * certificate, and leaves nothing on their hosts.  So if that host is lost half-way, no lock stays
+ * behind.
  *
  * play_ctx.join is a map, which is kept in state.json:
  *

@@ -2,7 +2,8 @@
  * paths: where a run keeps its files on a node.  Every function returns a new string.
  *
  *   /etc/kubernetes/etcd-backup/lock           which run holds the node
- *   /etc/kubernetes/etcd-backup/RUN/           state.json, marks, parked/, originals/, annotated/, tool/
+ *   /etc/kubernetes/etcd-backup/RUN/           state.json, marks, parked/, originals/, annotated/,
+ *                                              tool/
  *   DATA/.snapshot-RUN/snapshot.db             the snapshot as it was sent
  *   DATA/.snapshot-RUN/.snapshot.db.new*       the same on its way, and the files of relay.h
  *   DATA/.restoring-RUN/                       the new member, before the swap
@@ -32,7 +33,7 @@ char *path_beside(const char *run, const char *dir, const char *kind, const char
 char *path_new_data(const struct play_ctx *ctx, const char *dir, const char *name);
 
 /*
- * Whether a path that a node sent us can be one of its directories: absolute, without ".." and control
- * characters, not too long.
+ * Whether a path that a node sent us can be one of its directories: absolute, without ".." and
+ * control characters, not too long.
  */
 bool path_is_plain(const char *path);

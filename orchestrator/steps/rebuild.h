@@ -36,7 +36,10 @@ struct rebuild_node {
 struct play_rebuild {
 	struct rebuild_node nodes[CLUSTER_MEMBERS_MAX]; /* by node->index */
 	struct tree *old_ports; /* list of "ADDRESS/PORT", where nothing may answer any more */
-	/* The URL by which the new kubelets will seek the API, and the CA's PEM.  NULL: it is not asked. */
+	/*
+	 * The URL by which the new kubelets will seek the API, and the CA's PEM.  NULL: it is not
+	 * asked.
+	 */
 	const char *server, *ca;
 	bool ignores_pods;   /* the other static pods are not checked */
 	bool keeps_data;     /* a host may have etcd data, which the run puts aside */
@@ -64,7 +67,7 @@ const struct tree *rebuild_notes_read(struct node *node, const char *run, struct
 int run_put_file(struct node *node, const char *run, const struct tar_entry *file,
 		 uint64_t deadline, struct err *err);
 
-/* Sets the error (UNSAFE) of a process that resumes a run too early to have its files.  Returns -1. */
+/* Returns -1 (UNSAFE) for a run that is resumed before its files have reached the node. */
 int run_lacks_files(struct err *err);
 
 /* Whether this can be the API's URL.  It becomes a part of commands, which people paste, too. */

@@ -1,7 +1,7 @@
 /*
- * relay: lets the snapshot cross a slow link once.  The first member gets it from us, and the others
- * fetch it from there while it arrives: with openssl, on the first member's peer port + 10 + their
- * index.  Each side accepts only the other's own peer certificate.
+ * relay: lets the snapshot cross a slow link once.  The first member gets it from us, and the
+ * others fetch it from there while it arrives: with openssl, on the first member's peer port + 10 +
+ * their index.  Each side accepts only the other's own peer certificate.
  */
 #pragma once
 

@@ -1,6 +1,6 @@
 /*
- * repair: the files that a run puts on the hosts of a cluster that exists.  Only the process that begins
- * the run has them.  Once put-repair has ended, the hosts hold all that another one needs.
+ * repair: the files that a run puts on the hosts of a cluster that exists.  Only the process that
+ * begins the run has them.  Once put-repair has ended, the hosts hold all that another one needs.
  */
 #pragma once
 
@@ -11,9 +11,11 @@
  * Below the run's directory, beside REBUILD_KUBEADM and the driver's INCOMING:
  *
  *   kubeadm   a list of its commands, each a list of words
- *   restarts  the first pod to restart: "etcd", "kube-apiserver" or "kube-controller-manager".  Those
+ *   restarts  the first pod to restart: "etcd", "kube-apiserver" or "kube-controller-manager".
+ *             Those
  *             after it restart too.  Missing: none does.
- *   atOnce    true: the host's member did not serve.  Unless it does now, it need not wait for its turn
+ *   atOnce    true: the host's member did not serve.  Unless it does now, it need not wait for its
+ *             turn
  *   downtime  true: the plan has said that etcd restarts although the quorum needs it
  *   kubelet   true: kubeadm recreates kubelet.conf
  *   rotates   true: and kubelet has had a certificate that it renews by itself
@@ -36,8 +38,8 @@ struct play_repair {
 };
 
 /*
- * For a run that is resumed: sets the host's member and API server, in the arena, by the manifests that
- * it will have in the end.  -1: as node_read.
+ * For a run that is resumed: sets the host's member and API server, in the arena, by the manifests
+ * that it will have in the end.  -1: as node_read.
  */
 int repair_read_roles(struct node *node, const struct play_ctx *ctx, struct arena *arena,
 		      uint64_t deadline, struct err *err);

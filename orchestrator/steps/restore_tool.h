@@ -10,10 +10,10 @@
 #include <stdint.h>
 
 /*
- * Copies a tool into the run's directory and tries it.  Search order: --etcdutl; what came with etcd,
- * as its driver lends it; the node's PATH.  None of these needs a running etcd, so
- * a drill finds the tool as the real night will.  Sets tool_is_etcdutl, tool_can_bump and
- * tool_source.  -1 (REMOTE): no tool works, or kubelet does not start the pod.
+ * Copies a tool into the run's directory and tries it.  Search order: --etcdutl; what came with
+ * etcd, as its driver lends it; the node's PATH.  None of these needs a running etcd, so a drill
+ * finds the tool as the real night will.  Sets tool_is_etcdutl, tool_can_bump and tool_source.  -1
+ * (REMOTE): no tool works, or kubelet does not start the pod.
  */
 int restore_tool_fetch(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err);

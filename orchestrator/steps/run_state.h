@@ -14,7 +14,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* How far a run came on one host, by its marks and data directories.  In the order of the playbooks. */
+/*
+ * How far a run came on one host, by its marks and data directories.  In the order of the
+ * playbooks.
+ */
 enum run_phase {
 	PHASE_NOTHING,      /* no trace of it */
 	PHASE_LOCKED,       /* its directory is there, nothing else */
@@ -72,8 +75,8 @@ int run_state_probe(struct node *node, const char *run, uint64_t deadline, struc
 		    struct err *err);
 
 /*
- * A mark is an empty file in the run's directory ("undoing", "served-etcd").  These create one, create
- * and sync one, and test for one.
+ * A mark is an empty file in the run's directory ("undoing", "served-etcd").  These create one,
+ * create and sync one, and test for one.
  */
 int run_state_mark(struct node *node, const struct play_ctx *ctx, const char *mark,
 		   uint64_t deadline, struct err *err);
@@ -118,15 +121,15 @@ struct lock {
 int run_state_read_lock(struct node *node, uint64_t deadline, struct lock *out, struct err *err);
 
 /*
- * The names of the runs whose directories are there, oldest first: the newest `max` of them.  *count:
- * how many; *older: how many did not fit.
+ * The names of the runs whose directories are there, oldest first: the newest `max` of them.
+ * *count: how many; *older: how many did not fit.
  */
 int run_state_list_runs(struct node *node, uint64_t deadline, char runs[][RUN_ID_SIZE], size_t max,
 			size_t *count, size_t *older, struct err *err);
 
 /*
- * *path: where a pod's manifest is: in kubelet's directory, or parked by the run that holds the lock;
- * NULL: nowhere.  A new string.
+ * *path: where a pod's manifest is: in kubelet's directory, or parked by the run that holds the
+ * lock; NULL: nowhere.  A new string.
  */
 int run_state_find_manifest(struct node *node, const char *pod, uint64_t deadline, char **path,
 			    struct err *err);

@@ -36,7 +36,10 @@ struct play_node {
 	bool has_api; /* it has the role apiserver */
 	/* in the data from before the run, as cluster_has_quorum takes them; NULL: not known */
 	const char *voters_before;
-	/* If the snapshot lacks its Node: its name, and its labels and taints if known, as in a Node. */
+	/*
+	 * If the snapshot lacks its Node: its name, and its labels and taints if known, as in a
+	 * Node.
+	 */
 	const struct tree *joined_later;
 
 	/*
@@ -97,8 +100,8 @@ struct play_node {
 	bool controllers_work; /* set by wait-controllers: each was seen to hold its lease */
 
 	/*
-	 * set by check-cluster, wait-apiserver and compare-health: their step has ended, but the cluster
-	 * is not well.  code NONE: it is
+	 * set by check-cluster, wait-apiserver and compare-health: their step has ended, but the
+	 * cluster is not well.  code NONE: it is
 	 */
 	struct err error;
 	bool write_accepted;       /* set by check-cluster */
@@ -141,7 +144,10 @@ struct play_ctx {
 	unsigned snapshot_alarms; /* ETCD_ALARM_ flags that are set in the snapshot */
 	bool snapshot_has_auth;   /* etcd's auth is on in the snapshot */
 	bool keep_alarms;         /* clear-alarms clears none */
-	/* The entry of the old WAL that the snapshot ends with, see catch_up.h.  Index 0: keep no more. */
+	/*
+	 * The entry of the old WAL that the snapshot ends with, see catch_up.h.  Index 0: keep no
+	 * more.
+	 */
 	struct wal_mark catch_up_after;
 	uint64_t
 		catch_up_timeline; /* the cluster id of that WAL; 0: no member had it in the plan */
@@ -158,7 +164,10 @@ struct play_ctx {
 	const struct play_drill *drill; /* for the steps of drill/; NULL: no drill */
 	const struct play_rebuild
 		*rebuild; /* for those of rebuild/; NULL: none, or it is resumed */
-	/* The run brings files, or rolls back one that did.  `repair` has them, unless it is resumed. */
+	/*
+	 * The run brings files, or rolls back one that did.  `repair` has them, unless it is
+	 * resumed.
+	 */
 	bool new_files;
 	const struct play_repair *repair;
 	const struct tree *join; /* whom the run's one member joins, see join.h; NULL: nobody */
@@ -200,7 +209,8 @@ struct step_type {
 	int (*evaluate)(const struct play_ctx *ctx, struct err *err);
 	/* For `on: one-by-one`: whether this cluster needs it.  NULL: always. */
 	bool (*needs_turns)(const struct play_ctx *ctx);
-	bool serves; /* needs a serving cluster: skipped when ctx->quorum_lost, or play.no_waiting */
+	/* needs a serving cluster: skipped when ctx->quorum_lost, or play.no_waiting */
+	bool serves;
 	/*
 	 * The undo of an `on: first` step runs on all nodes: an earlier process may have had
 	 * another first node.
@@ -261,8 +271,8 @@ step_fn step_lock_nodes, step_unlock_nodes, step_unlock_blank, step_drop_run;
 int probe_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline, bool *ours,
 	       struct err *err);
 /*
- * Takes the lock for a run that plays no playbook; step_unlock_blank() with ctx->undoing removes all
- * of it again.  ctx needs only run, operator and nodes.  -1: as probe_lock().
+ * Takes the lock for a run that plays no playbook; step_unlock_blank() with ctx->undoing removes
+ * all of it again.  ctx needs only run, operator and nodes.  -1: as probe_lock().
  */
 int lock_without_state(struct node *, const struct play_ctx *, uint64_t, struct err *);
 /*

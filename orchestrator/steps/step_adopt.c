@@ -1,6 +1,7 @@
 /*
- * step_adopt: makes the restored objects fit control planes that they do not know: their Nodes, and the
- * ConfigMaps that say where the API is.  Requests go to the node's own API server, as its admin.conf.
+ * step_adopt: makes the restored objects fit control planes that they do not know: their Nodes, and
+ * the ConfigMaps that say where the API is.  Requests go to the node's own API server, as its
+ * admin.conf.
  */
 #include "base/json.h"
 #include "base/log.h"
@@ -120,7 +121,9 @@ static int update_config_map(const struct talk *t, const char *path, struct err 
 	return data->first ? change(t, path, patch, err) : 0;
 }
 
-/* cluster-info is signed again by itself.  kube-proxy reads its configuration only when it starts. */
+/*
+ * cluster-info is signed again by itself.  kube-proxy reads its configuration only when it starts.
+ */
 static int update_server(const struct talk *t, struct err *err)
 {
 	if (update_config_map(t, SYSTEM "/configmaps/kubeadm-config", err))
@@ -290,8 +293,8 @@ static int give_back_labels(const struct talk *t, struct err *err)
 }
 
 /*
- * A kubelet registers its Node only when it starts, and as a worker.  The data is restored by now, so
- * a Node that does not come back must not keep the run from ending.
+ * A kubelet registers its Node only when it starts, and as a worker.  The data is restored by now,
+ * so a Node that does not come back must not keep the run from ending.
  */
 int step_register_node(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
@@ -317,7 +320,7 @@ int step_register_node(struct node *node, const struct play_ctx *ctx, uint64_t d
 	return 0;
 }
 
-/* Their pods would go after a minute or two.  Till then those of etcd would misguide kubeadm and us. */
+/* The old Nodes' pods would stay for a minute or two, and etcd's would mislead kubeadm and us. */
 static int drop_old_nodes(const struct talk *t, struct err *err)
 {
 	const struct tree *all = list_control_planes(t, err);

@@ -21,7 +21,9 @@ struct catch_up {
 	/* of the old WAL */
 	struct wal_reader *reader; /* NULL: it is not read any further */
 	struct wal_reach reach;
-	/* After the recovery point, each as a field of a message.  All members get the same bytes. */
+	/*
+	 * After the recovery point, each as a field of a message.  All members get the same bytes.
+	 */
 	struct buf requests;
 	size_t committed_size;
 
@@ -56,9 +58,9 @@ static bool is_later(struct wal_mark one, struct wal_mark other)
 }
 
 /*
- * The commit index in the files lags, so the last acknowledged writes are among the pending entries.
- * If most WALs were read, the one that would win an election has them, and etcd itself would commit
- * all that this one has.
+ * The commit index in the files lags, so the last acknowledged writes are among the pending
+ * entries.  If most WALs were read, the one that would win an election has them, and etcd itself
+ * would commit all that this one has.
  */
 int catch_up_choose(const struct wal_reach reach[], size_t count, struct catch_up_choice *out,
 		    struct err *err)

@@ -1,5 +1,6 @@
 /*
- * step_check: check-nodes, check-build, check-start, check-blank and check-join, which look at a node before anything changes.
+ * step_check: check-nodes, check-build, check-start, check-blank and check-join, which look at a
+ * node before anything changes.
  */
 #include "base/mem.h"
 #include "base/text.h"
@@ -40,7 +41,8 @@ static int check_programs(struct node *node, const struct play_ctx *ctx, uint64_
 }
 
 /*
- * The swap renames the member directory, so it must not be a link or mount point, or hold --wal-dir.
+ * The swap renames the member directory, so it must not be a link or mount point, or hold
+ * --wal-dir.
  */
 static int check_data_dir(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)

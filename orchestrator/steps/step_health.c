@@ -97,7 +97,7 @@ static void note_error(struct node *node, const struct play_ctx *ctx, const char
 	err_hint(&self->error, "kubectl etcd-backup status shows what is wrong");
 }
 
-/* What does not come back is no failure of this step: its locks must not stand in a repair's way. */
+/* A service that stays down does not fail this step: the locks must not block a repair. */
 int step_compare_health(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {

@@ -342,7 +342,9 @@ static int remove_learner(struct attempt *a, struct err *err)
 		       : membership_remove(a->client, added->id, soon(a, CHANGE_MS), err);
 }
 
-/* If the others have lost their quorum meanwhile, this host's lock must not hold up their repair. */
+/*
+ * If the others have lost their quorum meanwhile, this host's lock must not hold up their repair.
+ */
 int step_remove_learner(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {

@@ -103,7 +103,9 @@ static int check_nothing_parked(struct node *node, const struct play_ctx *ctx, u
 		       : 0;
 }
 
-/* After an undo nothing of the run stays.  After a success its directory stays: rollback needs it. */
+/*
+ * After an undo nothing of the run stays.  After a success its directory stays: rollback needs it.
+ */
 static int remove_run_dir(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)
 {

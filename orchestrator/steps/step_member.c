@@ -1,6 +1,6 @@
 /*
- * step_member: restores the snapshot into a directory inside the data dir, while the live etcd still
- * serves, and compares the ids of the result with the predicted ones.
+ * step_member: restores the snapshot into a directory inside the data dir, while the live etcd
+ * still serves, and compares the ids of the result with the predicted ones.
  */
 #include "base/mem.h"
 #include "service/probe.h"

@@ -15,8 +15,8 @@
 #include <string.h>
 
 /*
- * The directories that clean removes; rollback uses only the first two.  Without a separate WAL dir,
- * OLD_WAL equals OLD and STRAY_WAL equals STRAY.
+ * The directories that clean removes; rollback uses only the first two.  Without a separate WAL
+ * dir, OLD_WAL equals OLD and STRAY_WAL equals STRAY.
  */
 enum { OLD, OLD_WAL, STRAY, STRAY_WAL, RUN, DIRS };
 

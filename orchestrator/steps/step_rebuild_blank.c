@@ -1,4 +1,7 @@
-/* step_rebuild_blank: the checks that check-blank makes beside those of every run.  See step_check.c. */
+/*
+ * step_rebuild_blank: the checks that check-blank makes beside those of every run.  See
+ * step_check.c.
+ */
 #include "base/mem.h"
 #include "kube/kube_client.h"
 #include "node/scripts.h"
@@ -30,7 +33,10 @@ static int ask_script(struct node *node, const char *script, const struct tree *
 	return 0;
 }
 
-/* An undo runs `kubeadm reset`, which empties these directories: nothing of the user's may be there. */
+/*
+ * An undo runs `kubeadm reset`, which empties these directories: nothing of the user's may be
+ * there.
+ */
 int blank_check_unused(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
 {
@@ -178,8 +184,7 @@ static int check_pod(struct node *node, const struct play_ctx *ctx, const struct
 			err,
 			"`ip link` lists the host's own.  Correct the manifest in a copy of the "
 			"files, and pass that as --pki DIR.  Or add --ignore-check pods, and "
-			"correct it "
-			"in " MANIFESTS " as soon as it is there");
+			"correct it in " MANIFESTS " as soon as it is there");
 	}
 	return 0;
 }

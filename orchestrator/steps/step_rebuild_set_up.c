@@ -1,8 +1,9 @@
 /*
- * step_rebuild_set_up: turns a blank host into a control plane whose pods are all stopped, and back.
+ * step_rebuild_set_up: turns a blank host into a control plane whose pods are all stopped, and
+ * back.
  *
- * Of the old certificates only the CAs return.  kubeadm would keep any other, whatever its names and
- * dates.
+ * Of the old certificates only the CAs return.  kubeadm would keep any other, whatever its names
+ * and dates.
  */
 #include "base/json.h"
 #include "base/mem.h"

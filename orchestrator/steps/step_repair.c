@@ -1,6 +1,7 @@
 /*
- * step_repair: puts files on a control plane, lets kubeadm make its certificates, and restarts the pods
- * that need them.  A process keeps what it has read, and a container a directory that was deleted.
+ * step_repair: puts files on a control plane, lets kubeadm make its certificates, and restarts the
+ * pods that need them.  A process keeps what it has read, and a container a directory that was
+ * deleted.
  */
 #include "base/json.h"
 #include "base/log.h"
@@ -175,8 +176,8 @@ static int park_stand_ins(const struct service *s, uint64_t deadline, struct err
 }
 
 /*
- * A kubelet that has not reached the API since its start would never start the new pods (kubelet.h), and
- * one without its files keeps ending.
+ * A kubelet that has not reached the API since its start would never start the new pods
+ * (kubelet.h), and one without its files keeps ending.
  */
 static int stop_pods(const struct service services[], size_t count, const struct play_ctx *ctx,
 		     bool with_kubelet, uint64_t deadline, struct err *err)
@@ -255,7 +256,9 @@ static int wait_controllers_run(const struct service *s, struct err *err)
 	return 0;
 }
 
-/* A pod that does not work fails no step: the locks must not stand in the way of the next repair. */
+/*
+ * A pod that does not work fails no step: the locks must not stand in the way of the next repair.
+ */
 static int start_pods(const struct service services[], size_t count, const struct play_ctx *ctx,
 		      uint64_t deadline, struct err *err)
 {
@@ -304,8 +307,8 @@ static int restart_pods(struct node *node, const struct play_ctx *ctx, const str
 }
 
 /*
- * *id: that of the member if it answers and has a leader; else 0.  list: gets its members, unless it is
- * NULL.  -1: only if the run must end.
+ * *id: that of the member if it answers and has a leader; else 0.  list: gets its members, unless
+ * it is NULL.  -1: only if the run must end.
  */
 static int ask_member(struct node *node, const struct member *member, uint64_t *id,
 		      struct etcd_members *list, struct err *err)
@@ -329,8 +332,8 @@ static int ask_member(struct node *node, const struct member *member, uint64_t *
 }
 
 /*
- * Together, because none of them may get a leader before the others have restarted, too.  A member that
- * we could not ask without its files may have served all along: it waits for its turn.
+ * Together, because none of them may get a leader before the others have restarted, too.  A member
+ * that we could not ask without its files may have served all along: it waits for its turn.
  */
 int step_restart_down(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
@@ -380,8 +383,8 @@ static int ask_if_needed(struct node *node, const struct member *member, bool *n
 }
 
 /*
- * A member that the quorum needs keeps running.  etcd reads its certificates for each connection, and
- * it has just answered a new one.  Once a pod was stopped, the decision stands.
+ * A member that the quorum needs keeps running.  etcd reads its certificates for each connection,
+ * and it has just answered a new one.  Once a pod was stopped, the decision stands.
  */
 static int decide_on_etcd(struct node *node, const struct play_ctx *ctx, const struct tree *notes,
 			  uint64_t deadline, bool *spared, struct err *err)

@@ -110,7 +110,9 @@ static int stop_service(const struct service *s, const struct play_ctx *ctx, uin
 
 	if (read_marks(s, deadline, &marks, err))
 		return -1;
-	/* an undo has nothing to stop before the swap; a resume leaves what runs over the new data */
+	/*
+	 * an undo has nothing to stop before the swap; a resume leaves what runs over the new data
+	 */
 	if (ctx->undoing ? !marks.stopped : marks.started)
 		return 0;
 	if (s->driver->stop(s, deadline, err) || service_kill(s, deadline, err))
@@ -164,8 +166,9 @@ static bool lists_one_member(const char *members)
 }
 
 /*
- * A member that lists only itself, as on kubeadm's first node, founds a cluster when it has lost its
- * data.  While it is a voter, the leader's heartbeats crash it.  Once it is removed, it would serve.
+ * A member that lists only itself, as on kubeadm's first node, founds a cluster when it has lost
+ * its data.  While it is a voter, the leader's heartbeats crash it.  Once it is removed, it would
+ * serve.
  */
 static int may_found_cluster(const struct service *s, const struct play_ctx *ctx, uint64_t deadline,
 			     bool *may, struct err *err)
@@ -272,7 +275,9 @@ int step_stop_apiserver(struct node *node, const struct play_ctx *ctx, uint64_t 
 	return stop_service(&api, ctx, deadline, err);
 }
 
-/* Members whose undo has failed may still serve the new data.  Enough of them would accept writes. */
+/*
+ * Members whose undo has failed may still serve the new data.  Enough of them would accept writes.
+ */
 static bool may_reach_new_data(const struct play_ctx *ctx, const struct play_node *self)
 {
 	const char *servers = self->api.etcd_servers;

@@ -50,7 +50,7 @@ const struct step_type step_types[] = {
 	  SECONDS(6 * 3600), .run = step_sync_member, .minor = true },
 	{ "prepare-stop", NULL, "preparing to stop and start the services, while they serve",
 	  STEP_WRITES, SECONDS(120), SECONDS(600), .run = step_prepare_stop, .minor = true },
-	/* nor do these: they write at most into the restored member, and into the run's directory */
+	/* Nor do these, which write only into the restored member or the run's directory. */
 	{ "read-wal", NULL, "reading what was written after the recovery point", STEP_READS,
 	  SECONDS(1800), SECONDS(6 * 3600), .run = step_read_wal, .evaluate = evaluate_read_wal,
 	  .has_work = catches_up },

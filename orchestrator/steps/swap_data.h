@@ -12,10 +12,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A file in a WAL dir's .before-RUN: all old WAL files have arrived.  Remove it with the directory. */
+/*
+ * A file in a WAL dir's .before-RUN: all old WAL files have arrived.  Remove it with the directory.
+ */
 #define SWAP_MARK "old-is-away"
 
-/* Whether the new data is in place: the member's directory, and the WAL's if it has one of its own. */
+/*
+ * Whether the new data is in place: the member's directory, and the WAL's if it has one of its own.
+ */
 int swap_data_is_done(struct node *node, const struct play_ctx *ctx, uint64_t deadline, bool *done,
 		      struct err *err);
 

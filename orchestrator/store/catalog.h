@@ -1,8 +1,8 @@
 /*
- * catalog: the snapshots of a store, found by their metadata files.  NAME.json is the metadata of the
- * snapshot NAME.  It names the object with the database (`stored.name`), and one with the control
- * plane's files (`controlPlane.name`), if any.  NAME.drill.json is the report of its last drill.
- * An object without a metadata file is no snapshot.
+ * catalog: the snapshots of a store, found by their metadata files.  NAME.json is the metadata of
+ * the snapshot NAME.  It names the object with the database (`stored.name`), and one with the
+ * control plane's files (`controlPlane.name`), if any.  NAME.drill.json is the report of its last
+ * drill.  An object without a metadata file is no snapshot.
  */
 #pragma once
 
@@ -38,8 +38,8 @@ struct catalog_entry {
 	struct drill_report drill; /* counts only if `drilled` */
 	struct metadata metadata;
 	/*
-	 * Set by wal_archive_mark(): any point in time between these times can be restored, from this
-	 * snapshot or its neighbours, and the WAL.  0: no WAL goes on from it.
+	 * Set by wal_archive_mark(): any point in time between these times can be restored, from
+	 * this snapshot or its neighbours, and the WAL.  0: no WAL goes on from it.
 	 */
 	uint64_t wal_since, wal_until;
 	bool wal_broken; /* a segment is missing at wal_until */
@@ -51,8 +51,8 @@ struct catalog {
 	size_t count;
 	/*
 	 * Objects named like ours (NAME.db, NAME.pki.tar, compressed or not; NAME.drill.json) that
-	 * no metadata refers to.  They come from a save or prune that was killed or is still running.
-	 * Excludes objects that an unreadable metadata might refer to.
+	 * no metadata refers to.  They come from a save or prune that was killed or is still
+	 * running.  Excludes objects that an unreadable metadata might refer to.
 	 */
 	struct store_object *strays;
 	size_t stray_count;
@@ -65,10 +65,10 @@ struct catalog {
 size_t catalog_name_cluster(const char *name, uint64_t *taken_at);
 
 /*
- * Reads all metadata files and drill reports of a store; the caller releases *out.  An unreadable metadata
- * gives a CATALOG_UNREAD entry.  A report that the store refuses sets report_error; a report that
- * is invalid or about another file is ignored.  -1: the store does not answer, refuses every
- * metadata file, or has more than CATALOG_MAX.
+ * Reads all metadata files and drill reports of a store; the caller releases *out.  An unreadable
+ * metadata gives a CATALOG_UNREAD entry.  A report that the store refuses sets report_error; a
+ * report that is invalid or about another file is ignored.  -1: the store does not answer, refuses
+ * every metadata file, or has more than CATALOG_MAX.
  */
 int catalog_read(struct store *store, struct catalog *out, struct err *err);
 void catalog_release(struct catalog *catalog);

@@ -10,8 +10,8 @@
 
 /*
  * The path of its directory "member", in the arena.  `path` may be that directory, the data
- * directory above it, or kubeadm's backup, which has the data directory as "etcd".  NULL: it is none
- * of these.
+ * directory above it, or kubeadm's backup, which has the data directory as "etcd".  NULL: it is
+ * none of these.
  */
 const char *data_directory_find(struct arena *arena, const char *path);
 

@@ -16,8 +16,9 @@ const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, 
 						 struct err *err);
 
 /*
- * The same among the snapshots of `cluster` (NULL: any); it drops the others from the catalog.  NULL:
- * also UNSAFE: there are signatures of several CAs, and --ignore-check signature would accept any.
+ * The same among the snapshots of `cluster` (NULL: any); it drops the others from the catalog.
+ * NULL: also UNSAFE: there are signatures of several CAs, and --ignore-check signature would accept
+ * any.
  */
 const struct catalog_entry *latest_snapshot_choose(struct catalog *catalog, const char *url,
 						   const char *cluster, bool ignores_signature,

@@ -84,8 +84,8 @@ static int hint_name(const struct stored_at *at, const char *url, struct err *er
 }
 
 /*
- * An object without a metadata file is accepted.  An unreadable metadata is an error, because it might show
- * that the snapshot belongs to another cluster.
+ * An object without a metadata file is accepted.  An unreadable metadata is an error, because it
+ * might show that the snapshot belongs to another cluster.
  */
 static int find_stored_metadata(struct stored_at *at, struct snapshot *out, struct err *err)
 {

@@ -51,8 +51,8 @@ struct snapshot {
 };
 
 /*
- * Opens a snapshot, checks its hash and compares it with its metadata.  Always release *out: after a
- * failure it has what is known (shown, location, name, metadata).  -1: FILE, STORE, USAGE, CONFIG
+ * Opens a snapshot, checks its hash and compares it with its metadata.  Always release *out: after
+ * a failure it has what is known (shown, location, name, metadata).  -1: FILE, STORE, USAGE, CONFIG
  * (wrong key), CORRUPT (damaged, or does not match its metadata, or that has a wrong signature).
  */
 int snapshot_open(const struct snapshot_settings *settings, const char *name, struct snapshot *out,

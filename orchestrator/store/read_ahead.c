@@ -60,7 +60,9 @@ bool read_ahead_add(struct read_ahead *ahead, const char *name, uint64_t size)
 	return true;
 }
 
-/* Waits for the oldest fetch, and appends its object to `out` (NULL: drops it).  -1: it has failed. */
+/*
+ * Waits for the oldest fetch, and appends its object to `out` (NULL: drops it).  -1: it has failed.
+ */
 static int take_oldest(struct read_ahead *ahead, struct buf *out)
 {
 	struct fetch *fetch = &ahead->ring[ahead->first];

@@ -1,7 +1,7 @@
 /*
- * read_ahead: fetches the objects that will be read next, many at a time, so that the round trips to
- * a store overlap.  It only saves time: what it could not fetch is read again with store_get(), which
- * retries and explains.
+ * read_ahead: fetches the objects that will be read next, many at a time, so that the round trips
+ * to a store overlap.  It only saves time: what it could not fetch is read again with store_get(),
+ * which retries and explains.
  */
 #pragma once
 

@@ -23,8 +23,8 @@ struct snapshot_search {
 };
 
 /*
- * Opens up to SEARCH_SNAPSHOTS_MAX complete snapshots that are not degraded; a damaged one is passed
- * over with a warning.  Returns the last result of `look`.  -1: also as snapshot_open().
+ * Opens up to SEARCH_SNAPSHOTS_MAX complete snapshots that are not degraded; a damaged one is
+ * passed over with a warning.  Returns the last result of `look`.  -1: also as snapshot_open().
  */
 int search_snapshots(const struct snapshot_settings *settings, struct snapshot_search *search,
 		     struct err *err);

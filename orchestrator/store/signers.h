@@ -6,7 +6,9 @@
 
 #include "store/catalog.h"
 
-/* Whether the metadata is signed under one of `cas` (see certificate_fingerprints).  NULL: any CA. */
+/*
+ * Whether the metadata is signed under one of `cas` (see certificate_fingerprints).  NULL: any CA.
+ */
 bool signers_trust(const struct metadata *metadata, const char *cas);
 
 /*

@@ -1,7 +1,7 @@
 /*
  * store: where snapshots are kept: a directory (a path or file:///dir), s3://bucket/prefix,
- * azure://container/prefix, or sftp://user@host[:port]/dir.  A store has no directories: one name is
- * one object.
+ * azure://container/prefix, or sftp://user@host[:port]/dir.  A store has no directories: one name
+ * is one object.
  *
  * Use a store from one thread at a time, and free its puts before you close it.
  */
@@ -69,8 +69,8 @@ void store_close(struct store *store); /* NULL is allowed */
 void store_scoped(struct store **store);
 
 /*
- * -1 (USAGE): the text has a URL with the signature of a SAS, which would be shown wherever the text
- * is.  The error does not quote it.
+ * -1 (USAGE): the text has a URL with the signature of a SAS, which would be shown wherever the
+ * text is.  The error does not quote it.
  */
 int store_check_no_signature(const char *text, struct err *err);
 
@@ -101,7 +101,8 @@ int store_name_check(const char *name, struct err *err);
  * Begins a new object.  Write its bytes to the sink, then call the sink's `end`: it makes the
  * object durable and gives it its name.  An existing object is never overwritten: STORE, "exists
  * already", from store_put() or from `end`.  Always call store_put_free() last.  If `end` did not
- * return 0, that removes what was written, on the server too (Azure does that itself, after a week).
+ * return 0, that removes what was written, on the server too (Azure does that itself, after a
+ * week).
  *
  * The first put of a store also removes unfinished files of dead runs (store_part_is_stale).
  */

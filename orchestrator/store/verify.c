@@ -101,8 +101,8 @@ static void add_bbolt(struct verification *v, const struct bolt_check *c)
 }
 
 /*
- * The metadata may validly hold the file's finished compaction, its scheduled one, or a later one if
- * the member compacted again before we asked.  0 means unknown.
+ * The metadata may validly hold the file's finished compaction, its scheduled one, or a later one
+ * if the member compacted again before we asked.  0 means unknown.
  */
 static void compare_compact(struct verification *v, const struct snapshot *s,
 			    const struct etcd_db_info *info)

@@ -38,15 +38,15 @@ int verify_stored(struct store *store, const char *path, const struct metadata *
 		  const struct snapshot_keys *keys, struct err *err);
 
 /*
- * Decompresses a new snapshot as a stream, in constant memory, and compares the SHA-256 of etcd's file
- * with the metadata.  Walks no pages.  -1: as verify_stored.
+ * Decompresses a new snapshot as a stream, in constant memory, and compares the SHA-256 of etcd's
+ * file with the metadata.  Walks no pages.  -1: as verify_stored.
  */
 int verify_stored_stream(struct store *store, const struct metadata *metadata,
 			 const struct snapshot_keys *keys, struct err *err);
 
 /*
- * If the snapshot's hash was skipped, walks the pages and keys instead, and warns that values may be
- * damaged.  Otherwise it does nothing.  -1: CORRUPT.
+ * If the snapshot's hash was skipped, walks the pages and keys instead, and warns that values may
+ * be damaged.  Otherwise it does nothing.  -1: CORRUPT.
  */
 int verify_pages(const struct snapshot *snapshot, struct err *err);
 

@@ -35,7 +35,9 @@ struct wal_applier {
 	uint64_t confirmed;    /* see wal_applier_confirmed() */
 	uint64_t suspected_at; /* our revision when etcd was first seen to be ahead; 0: never */
 
-	/* Without a base `revision` only counts; our count `anchor` was etcd's `anchor + offset`. */
+	/*
+	 * Without a base `revision` only counts; our count `anchor` was etcd's `anchor + offset`.
+	 */
 	bool estimating;
 	uint64_t anchor, offset;
 
@@ -162,7 +164,8 @@ static void revoke_lease(struct wal_applier *a, uint64_t id)
 
 /*
  * Kubernetes writes a key only if it has the revision that the writer has read.  Of two writers
- * that have read the same, the first wins.  And the winner tells us the revision of the write before.
+ * that have read the same, the first wins.  And the winner tells us the revision of the write
+ * before.
  */
 static bool guess_equal(struct wal_applier *a, struct bolt_slice name, uint64_t target,
 			uint64_t number)

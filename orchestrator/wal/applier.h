@@ -1,7 +1,7 @@
 /*
  * applier: tells what each entry changed, and at which revision, by doing to a table of keys what
- * etcd does to its database (server/etcdserver/txn, apply, and server/lease in etcd 3.5 to 3.7).  It
- * serves to list and to find; what is restored is always built by etcd itself.
+ * etcd does to its database (server/etcdserver/txn, apply, and server/lease in etcd 3.5 to 3.7).
+ * It serves to list and to find; what is restored is always built by etcd itself.
  *
  * Memory: about 100 bytes and the name for each key.  It keeps no values.
  */
@@ -34,7 +34,9 @@ typedef void wal_change_fn(void *arg, const struct wal_change *change);
 
 struct wal_applier;
 
-/* Starts with a database's keys, leases and alarms.  It is not needed afterwards.  NULL: CORRUPT. */
+/*
+ * Starts with a database's keys, leases and alarms.  It is not needed afterwards.  NULL: CORRUPT.
+ */
 struct wal_applier *wal_applier_new(struct etcd_db *base, const struct etcd_db_info *info,
 				    struct err *err);
 
@@ -48,7 +50,9 @@ struct wal_applier *wal_applier_estimating(void);
 void wal_applier_free(struct wal_applier *applier); /* NULL is allowed */
 void wal_applier_scoped(struct wal_applier **applier);
 
-/* Applies the next entry; none may be left out.  Calls `each` (may be NULL) for each changed key. */
+/*
+ * Applies the next entry; none may be left out.  Calls `each` (may be NULL) for each changed key.
+ */
 void wal_applier_apply(struct wal_applier *applier, const struct wal_entry *entry,
 		       wal_change_fn *each, void *arg);
 
@@ -64,8 +68,8 @@ bool wal_applier_reads_values(const struct wal_applier *applier);
 const char *wal_applier_doubt(const struct wal_applier *applier);
 
 /*
- * The highest revision that a client has shown to be right, by comparing a key with the revision that
- * we gave it; at first the base's.  No write is missing up to there.  0 without a base.
+ * The highest revision that a client has shown to be right, by comparing a key with the revision
+ * that we gave it; at first the base's.  No write is missing up to there.  0 without a base.
  */
 uint64_t wal_applier_confirmed(const struct wal_applier *applier);
 

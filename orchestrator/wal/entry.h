@@ -1,6 +1,7 @@
 /*
  * entry: one entry of etcd's raft log, and a source of such entries.  A snapshot with consistent
- * index N and the entries N+1..M give the exact state at M.  Entries hold Secrets as the database does.
+ * index N and the entries N+1..M give the exact state at M.  Entries hold Secrets as the database
+ * does.
  */
 #pragma once
 
@@ -47,15 +48,17 @@ struct wal_mark {
 
 struct wal_mark wal_mark_of(const struct wal_entry *entry);
 
-/* Gives committed entries of one cluster: a member's files (reader.h), or the segments in a store. */
+/*
+ * Gives committed entries of one cluster: a member's files (reader.h), or the segments in a store.
+ */
 struct wal_source {
 	const char *name; /* for messages: "cp-1:/var/lib/etcd/member/wal" */
 	/* Makes next() go on at `index`, or at the first entry after it that the source has. */
 	void (*seek)(struct wal_source *source, uint64_t index);
 	/*
-	 * 1: *out is the next entry, valid until the next call.  Indexes rise, and jump where the source
-	 * has a gap: the caller must look.  0: there is no more, for now.  -1: it cannot be read, or
-	 * is damaged here (CORRUPT); seek() may still find later entries.
+	 * 1: *out is the next entry, valid until the next call.  Indexes rise, and jump where the
+	 * source has a gap: the caller must look.  0: there is no more, for now.  -1: it cannot be
+	 * read, or is damaged here (CORRUPT); seek() may still find later entries.
 	 */
 	int (*next)(struct wal_source *source, struct wal_entry *out, struct err *err);
 	void (*free)(struct wal_source *source);

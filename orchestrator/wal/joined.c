@@ -14,7 +14,10 @@ struct slot {
 	uint64_t cluster_id;
 	uint64_t db_index, db_term;
 	bool foreign; /* of another timeline, in spite of its id */
-	/* It has shared an entry with the timeline.  An etcd that started empty may have the same ids. */
+	/*
+	 * The source shares an entry with the timeline.  Ids do not prove that: an etcd that
+	 * started empty may have the same.
+	 */
 	bool met;
 	/* since the last wal_joined_seek() */
 	bool ended;           /* it has given all that it has */
@@ -177,7 +180,10 @@ static struct slot *slot_in_order(struct wal_joined *wal, bool store_first, size
 	return &wal->slots[(stores + i) % wal->count];
 }
 
-/* Finds a source that may have the next entry.  It begins one earlier, so that the two are compared. */
+/*
+ * Finds a source that may have the next entry.  It begins one earlier, so that the two are
+ * compared.
+ */
 static bool choose_source(struct wal_joined *wal)
 {
 	const struct wal_range range = wal->store_first;
@@ -253,10 +259,10 @@ static const struct wal_reader *best_pending(const struct wal_joined *wal, struc
 }
 
 /*
- * The commit index in the files lags, so the last acknowledged write has none.  It was committed if a
- * database has applied it or a later one.  It is also taken if most members have it and none has a
- * newer rival.  Raft may not have committed it yet (figure 8 of its paper), but then it has committed
- * no rival either, as that needs one of these WALs; and it may have been acknowledged.
+ * The commit index in the files lags, so the last acknowledged write has none.  It was committed if
+ * a database has applied it or a later one.  It is also taken if most members have it and none has
+ * a newer rival.  Raft may not have committed it yet (figure 8 of its paper), but then it has
+ * committed no rival either, as that needs one of these WALs; and it may have been acknowledged.
  */
 static bool prove_pending(const struct wal_joined *wal, struct wal_entry *out)
 {
@@ -306,8 +312,7 @@ static void explain_end(struct wal_joined *wal)
 		end->kind = WAL_UNCERTAIN;
 		snprintf(end->why, sizeof(end->why),
 			 "entry %llu may have been committed, but only the WALs of %zu of %zu "
-			 "members "
-			 "were read",
+			 "members were read",
 			 next, read, wal->members);
 	} else if (2 * unread > wal->members && (read || wal->said_members)) {
 		/* the others were enough to go on without these */

@@ -15,7 +15,8 @@ enum { WAL_SOURCES_MAX = 64 };
 struct wal_end {
 	enum {
 		WAL_COMPLETE, /* no source that was read has a later entry */
-		WAL_UNCERTAIN, /* too few WALs were read to tell whether later entries were committed */
+		/* too few WALs were read to tell whether later entries were committed */
+		WAL_UNCERTAIN,
 		WAL_BROKEN, /* a gap or damage: later entries were committed, or may have been */
 	} kind;
 	uint64_t index;   /* of the last entry that was given */
@@ -32,7 +33,9 @@ struct clock_offsets {
 
 struct wal_joined;
 
-/* `members`: the cluster has at least so many, read or not.  What most of them hold is committed. */
+/*
+ * `members`: the cluster has at least so many, read or not.  What most of them hold is committed.
+ */
 struct wal_joined *wal_joined_new(size_t members);
 void wal_joined_free(struct wal_joined *wal); /* with its sources; NULL is allowed */
 void wal_joined_scoped(struct wal_joined **wal);
@@ -49,13 +52,16 @@ void wal_joined_add_member(struct wal_joined *wal, struct wal_reader *reader, ui
 /*
  * Chooses the timeline that the snapshot belongs to, by cluster id (of its metadata; 0: not known),
  * term and content, and goes to the entry after its consistent index.  May be called again with
- * another snapshot.  -1: UNSAFE (the WALs are of another cluster or timeline; or, with CAUSE_MISSING,
- * none reaches back to the snapshot), CORRUPT (the snapshot), CANCELLED.
+ * another snapshot.  -1: UNSAFE (the WALs are of another cluster or timeline; or, with
+ * CAUSE_MISSING, none reaches back to the snapshot), CORRUPT (the snapshot), CANCELLED.
  */
 int wal_joined_follow(struct wal_joined *wal, const struct etcd_db *base,
 		      const struct etcd_db_info *info, uint64_t cluster_id, struct err *err);
 
-/* Without a snapshot: chooses the timeline by its id (0: that of the first member), at its oldest entry. */
+/*
+ * Without a snapshot: chooses the timeline by its id (0: that of the first member), at its oldest
+ * entry.
+ */
 void wal_joined_choose(struct wal_joined *wal, uint64_t cluster_id);
 
 /*
@@ -80,9 +86,9 @@ uint64_t wal_joined_cluster(const struct wal_joined *wal);
 void wal_joined_seek(struct wal_joined *wal, uint64_t index);
 
 /*
- * 1: *out is the next entry, committed, with the index after the last one; valid until the next call.
- * 0: the end, see wal_joined_end().  A source that fails is no error.  -1: CANCELLED.
- * No command runs on a node between two calls.
+ * 1: *out is the next entry, committed, with the index after the last one; valid until the next
+ * call.  0: the end, see wal_joined_end().  A source that fails is no error.  -1: CANCELLED.  No
+ * command runs on a node between two calls.
  */
 int wal_joined_next(struct wal_joined *wal, struct wal_entry *out, struct err *err);
 

@@ -1,12 +1,12 @@
 /*
  * lease_clock: tells the time in the WAL, which has no clock of its own.  Kubernetes' control plane
- * writes the time into its Leases in kube-system every two seconds, and the API server writes it into
- * each object's managedFields.
+ * writes the time into its Leases in kube-system every two seconds, and the API server writes it
+ * into each object's managedFields.
  *
  * Such a stamp is taken before its write, and a slow webhook may hold that write up for long.  So a
- * stamp only proves that an entry is not older.  What proves that it is not newer is the next renewal
- * of the same Lease, which is begun when the last one was stored; or the time at which the archiver
- * saw the entry.
+ * stamp only proves that an entry is not older.  What proves that it is not newer is the next
+ * renewal of the same Lease, which is begun when the last one was stored; or the time at which the
+ * archiver saw the entry.
  */
 #pragma once
 
@@ -38,8 +38,9 @@ struct lease_clock {
 	uint64_t target_ms; /* for `before_target`; 0: none */
 
 	/*
-	 * The last entry was written at this time or later; 0: not known yet.  If the writers' clocks
-	 * differ, the one that is ahead counts.  While `count` is 0, it is the archiver's time.
+	 * The last entry was written at this time or later; 0: not known yet.  If the writers'
+	 * clocks differ, the one that is ahead counts.  While `count` is 0, it is the archiver's
+	 * time.
 	 */
 	uint64_t now_ms;
 	uint64_t skew_ms;               /* the most by which Leases have disagreed; 0: they agree */

@@ -1,6 +1,6 @@
 /*
- * object_marks: the little that is needed of a stored Kubernetes object to follow a deletion, and to
- * tell a change of its status from one that somebody made.
+ * object_marks: the little that is needed of a stored Kubernetes object to follow a deletion, and
+ * to tell a change of its status from one that somebody made.
  */
 #pragma once
 
@@ -8,7 +8,10 @@
 
 struct object_marks {
 	uint64_t uid, owner; /* hashes of its uid and of its first owner's; 0: none */
-	/* A hash of generation, labels, annotations, finalizers and owners; 0: it has no generation. */
+	/*
+	 * A hash of generation, labels, annotations, finalizers and owners; 0: it has no
+	 * generation.
+	 */
 	uint32_t intent;
 	bool deleting; /* it has a deletionTimestamp */
 };

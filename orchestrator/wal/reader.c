@@ -2,7 +2,8 @@
  * A WAL file also holds entries that never happened, so each entry waits in a queue:
  *  - An entry whose index was seen before replaces that one and all after it.
  *  - A state record's commit index makes the entries up to it committed.
- *  - A snapshot record without its entry came from a leader, and overrules all that wait.  They stay
+ *  - A snapshot record without its entry came from a leader, and overrules all that wait.  They
+ *    stay
  *    in the file, below the next commit index.
  *  - So does any break: what we have not read may have overruled them.
  */
@@ -29,7 +30,9 @@ struct waiting {
 	size_t at, len; /* in `bytes` */
 };
 
-/* The entries from `head` to `pending` are committed.  Those from `pending` to `count` have no gap. */
+/*
+ * The entries from `head` to `pending` are committed.  Those from `pending` to `count` have no gap.
+ */
 struct queue {
 	struct waiting *list;
 	size_t head, pending, count, room;
@@ -258,8 +261,9 @@ static int damaged(struct reader *r, struct err *err)
 }
 
 /*
- * 1: there are other bytes than zeros after this frame, so it is not the end.  A disk may give zeros
- * for a long stretch.  But a file has 64 MB, and is only appended to, so its rest is searched once.
+ * 1: there are other bytes than zeros after this frame, so it is not the end.  A disk may give
+ * zeros for a long stretch.  But a file has 64 MB, and is only appended to, so its rest is searched
+ * once.
  */
 static int data_follows(struct reader *r, size_t frame_size, struct err *err)
 {
@@ -276,8 +280,9 @@ static int data_follows(struct reader *r, size_t frame_size, struct err *err)
 }
 
 /*
- * 1: a record was taken.  0: there is none, for now.  A read may overtake etcd's write, so what looks
- * damaged is read a second time.  A file is left only if the next was there before the last read.
+ * 1: a record was taken.  0: there is none, for now.  A read may overtake etcd's write, so what
+ * looks damaged is read a second time.  A file is left only if the next was there before the last
+ * read.
  */
 static int read_record(struct reader *r, struct err *err)
 {

@@ -13,25 +13,26 @@
 
 struct wal_reader {
 	/*
-	 * Its next() fails with CORRUPT at a damaged record, and the call after that goes on in the next
-	 * file.  Zeros or a half-written record are the end only if nothing follows them.  It fails with
-	 * UNSAFE when the directory holds another WAL by now (a restore, a new member): open a new reader.
+	 * Its next() fails with CORRUPT at a damaged record, and the call after that goes on in the
+	 * next file.  Zeros or a half-written record are the end only if nothing follows them.  It
+	 * fails with UNSAFE when the directory holds another WAL by now (a restore, a new member):
+	 * open a new reader.
 	 */
 	struct wal_source source;
 	uint64_t member_id, cluster_id;
 };
 
 /*
- * Opens the directory with the *.wal files, on a node that must outlive the reader; with `node` NULL on
- * the local machine, without any command.  It is at the oldest entry.  Free it with source.free().
- * NULL: FILE or the node's error; CAUSE_MISSING if it has no WAL; CORRUPT.
+ * Opens the directory with the *.wal files, on a node that must outlive the reader; with `node`
+ * NULL on the local machine, without any command.  It is at the oldest entry.  Free it with
+ * source.free().  NULL: FILE or the node's error; CAUSE_MISSING if it has no WAL; CORRUPT.
  */
 struct wal_reader *wal_reader_open(struct node *node, const char *directory, struct err *err);
 
 /*
  * After next() has returned 0: the entry of that index among the last ones, which this member has
- * stored but not marked as committed.  It may never have happened.  The mark lags: in a quiet cluster
- * the last acknowledged write is here.  False: there is none.  Valid until the next next().
+ * stored but not marked as committed.  It may never have happened.  The mark lags: in a quiet
+ * cluster the last acknowledged write is here.  False: there is none.  Valid until the next next().
  */
 bool wal_reader_pending(const struct wal_reader *reader, uint64_t index, struct wal_entry *out);
 

@@ -4,7 +4,8 @@
  *
  * A frame is eight bytes, little-endian, then a record, then zeros up to a multiple of eight.  The
  * low 56 bits are the record's length; with padding the top byte is 0x80 plus its length.  A record
- * is {1 type, 2 crc, 3 data}.  The crc is CRC-32C over the data of all records so far, across files.
+ * is {1 type, 2 crc, 3 data}.  The crc is CRC-32C over the data of all records so far, across
+ * files.
  */
 #pragma once
 
@@ -33,7 +34,10 @@ enum wal_frame {
 	WAL_BAD,   /* damaged, or only half written */
 };
 
-/* Reads the frame at `data`.  *crc is the sum so far (0 at a file's start); only WAL_INTACT moves it. */
+/*
+ * Reads the frame at `data`.  *crc is the sum so far (0 at a file's start); only WAL_INTACT moves
+ * it.
+ */
 enum wal_frame wal_record_read(const void *data, size_t len, uint32_t *crc, struct wal_record *out);
 
 /* Reads the ids from the first 4096 bytes of any WAL file. -1 (CORRUPT): no valid ids found. */

@@ -31,7 +31,7 @@ struct wal_request {
 
 struct wal_request wal_request_of(const struct wal_entry *entry);
 
-/* Whether it is about the data.  The others are about members and versions: a replay leaves them out. */
+/* Whether the request is about the data.  A replay leaves out those about members and versions. */
 static inline bool wal_request_is_data(struct wal_request request)
 {
 	return (request.kind >= WAL_PUT && request.kind <= WAL_CHECKPOINT) ||
@@ -68,7 +68,9 @@ enum { WAL_TXN_COMPARE = 1, WAL_TXN_SUCCESS, WAL_TXN_FAILURE, WAL_TXN_DEPTH_MAX 
 /* One RequestOp of a transaction's branch, as a request. */
 struct wal_request wal_request_of_op(struct bolt_slice op);
 
-/* The low fields of a message, by number; what is left out is 0 or empty.  False: it is malformed. */
+/*
+ * The low fields of a message, by number; what is left out is 0 or empty.  False: it is malformed.
+ */
 enum { WAL_FIELDS = 9 };
 struct wal_fields {
 	uint64_t number[WAL_FIELDS];
@@ -76,5 +78,8 @@ struct wal_fields {
 };
 bool wal_fields_read(struct bolt_slice message, struct wal_fields *out);
 
-/* Finds the next field of bytes with that number, and moves *message past it.  False: there is none. */
+/*
+ * Finds the next field of bytes with that number, and moves *message past it.  False: there is
+ * none.
+ */
 bool wal_field_next(struct bolt_slice *message, unsigned number, struct bolt_slice *out);

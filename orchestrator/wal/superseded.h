@@ -1,7 +1,7 @@
 /*
- * superseded: which puts of a WAL a later compaction has dropped.  Kubernetes compares revisions and
- * never values, so a replay comes to the same state without the values of those puts.  They are most
- * of a day's WAL.
+ * superseded: which puts of a WAL a later compaction has dropped.  Kubernetes compares revisions
+ * and never values, so a replay comes to the same state without the values of those puts.  They are
+ * most of a day's WAL.
  *
  * Memory: 8 bytes a revision, in an arena.  Of more than 8 million revisions, the later ones keep
  * their values.
@@ -20,8 +20,8 @@ struct superseded *superseded_new(struct arena *arena, uint64_t revision, uint64
 void superseded_add(struct superseded *superseded, uint64_t index, const struct wal_change *change);
 
 /*
- * Says up to which revision the entries that will be replayed compact the keys.  Until then, no value
- * counts as dropped.  Do not call it if wal_applier_reads_values() or wal_applier_doubt().
+ * Says up to which revision the entries that will be replayed compact the keys.  Until then, no
+ * value counts as dropped.  Do not call it if wal_applier_reads_values() or wal_applier_doubt().
  */
 void superseded_compact(struct superseded *superseded, uint64_t revision);
 

@@ -33,7 +33,9 @@ int wal_writer_begin(struct wal_writer *writer, const void *head, size_t len, st
 int wal_writer_begin_after(struct wal_writer *writer, const void *head, size_t len,
 			   uint64_t *offset, struct err *err);
 
-/* Commits all entries so far, and hands them to the sink.  More may follow.  -1: the sink's error. */
+/*
+ * Commits all entries so far, and hands them to the sink.  More may follow.  -1: the sink's error.
+ */
 int wal_writer_commit(struct wal_writer *writer, struct err *err);
 
 /*

@@ -8,7 +8,9 @@ struct attempt {
 	struct follower follower;
 	struct discovery *found;
 	bool has_chain; /* the store has a WAL of this member's cluster id */
-	/* That chain is sound, but has other recipients.  The next one begins at this index; or 0. */
+	/*
+	 * That chain is sound, but has other recipients.  The next one begins at this index; or 0.
+	 */
 	uint64_t overlap;
 	bool store_failed;
 	struct stored_wal stored; /* during a check */
@@ -172,7 +174,9 @@ static int check(struct attempt *attempt, size_t member, struct err *err)
 	return 0;
 }
 
-/* Runs a job that follows the WAL until it fails, then ships the rest: it may be the member's last. */
+/*
+ * Runs a job that follows the WAL until it fails, then ships the rest: it may be the member's last.
+ */
 static void run_and_ship(struct attempt *attempt, size_t member, node_fn *job, struct err *err)
 {
 	struct discovery *d = attempt->found;

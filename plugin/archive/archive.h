@@ -48,7 +48,9 @@ void archive_report(struct archive *archive);
 
 /* --- archive_base.c */
 
-/* -1: another base snapshot must wait.  UNSAFE: there were too many.  STORE: the last was refused. */
+/*
+ * -1: another base snapshot must wait.  UNSAFE: there were too many.  STORE: the last was refused.
+ */
 int archive_may_save(const struct archive *archive, struct err *err);
 
 /* How long to wait after the store has refused so many snapshots in a row. */
@@ -58,9 +60,9 @@ uint64_t archive_hold_ms(unsigned failures);
 int archive_save_base(struct archive *archive, struct err *err);
 
 /*
- * Compares the newest base snapshot with the cluster and with our recipients; not on a worker.  It takes
- * another, and sets starts_over, if the cluster's version or keys have changed, or if *err says that the
- * WAL after `base` is damaged (CORRUPT).  -1: the problem that is left.
+ * Compares the newest base snapshot with the cluster and with our recipients; not on a worker.  It
+ * takes another, and sets starts_over, if the cluster's version or keys have changed, or if *err
+ * says that the WAL after `base` is damaged (CORRUPT).  -1: the problem that is left.
  */
 int archive_check_base(struct archive *archive, const struct catalog_entry *base, struct err *err);
 
@@ -103,7 +105,10 @@ struct follower {
 	struct etcd_client *client;
 	const struct certificate *signer; /* NULL: the segments are not signed */
 
-	/* The segment that is being filled.  Its first entry was shipped before, unless it is_first. */
+	/*
+	 * The segment that is being filled.  Its first entry was shipped before, unless it
+	 * is_first.
+	 */
 	struct wal_segment segment;
 	bool is_first;
 	char wanted[SHA256_TEXT]; /* the hash of entry segment.first, until that has been read */
@@ -131,14 +136,14 @@ const char *follower_ca(const struct follower *f);
 void follower_resume(struct follower *f, const struct wal_segment *last, const char *hash);
 
 /*
- * Begins a chain, for a base that is taken next, and no later than at the entry `from` unless that is 0.
- * -1: the member is not healthy.
+ * Begins a chain, for a base that is taken next, and no later than at the entry `from` unless that
+ * is 0.  -1: the member is not healthy.
  */
 int follower_begin(struct follower *f, uint64_t from, struct err *err);
 
 /*
- * Reads and ships until something fails (-1), or until a check is due or the archive starts over (0).
- * What was read may still need follower_ship.
+ * Reads and ships until something fails (-1), or until a check is due or the archive starts over
+ * (0).  What was read may still need follower_ship.
  */
 int follower_run(struct follower *f, struct err *err);
 
@@ -146,11 +151,13 @@ int follower_run(struct follower *f, struct err *err);
 int follower_ship(struct follower *f, struct err *err);
 
 /*
- * --- archive_merge.c: replaces small segments by large ones.  The small ones are safe in the store,
- * so whatever fails here is only a warning.
+ * --- archive_merge.c: replaces small segments by large ones.  The small ones are safe in the
+ * store, so whatever fails here is only a warning.
  */
 
-/* Takes f->segment, which was just shipped.  Stores a large one, or removes small ones, when due. */
+/*
+ * Takes f->segment, which was just shipped.  Stores a large one, or removes small ones, when due.
+ */
 void merge_add(struct follower *f);
 
 /* Stores a large segment before its hour is over, if that is worth it. */
@@ -171,7 +178,9 @@ struct stored_wal {
 	struct wal_archive archive;
 	struct catalog catalog;
 	struct wal_state state;
-	/* The newest snapshot of the member's timeline that has a WAL.  NULL: the rest is not set. */
+	/*
+	 * The newest snapshot of the member's timeline that has a WAL.  NULL: the rest is not set.
+	 */
 	const struct catalog_entry *base;
 	struct wal_span span;
 	const struct wal_segment *chain,
@@ -194,9 +203,9 @@ bool follower_has_entry(const struct follower *f, uint64_t index, const char *ha
 /*
  * These two write segments from the member's WAL, which must be known to continue the chain.
  *
- * The first fills the holes of the chain, and updates *stored; a hole that the member no longer has is a
- * warning.  The second reads some segments after the base, in turn, and replaces those that are
- * damaged.  -1: the store's error, or CORRUPT if a damaged one cannot be replaced.
+ * The first fills the holes of the chain, and updates *stored; a hole that the member no longer has
+ * is a warning.  The second reads some segments after the base, in turn, and replaces those that
+ * are damaged.  -1: the store's error, or CORRUPT if a damaged one cannot be replaced.
  */
 int stored_wal_fill_holes(const struct follower *f, struct stored_wal *stored, struct err *err);
 int stored_wal_read_back(const struct follower *f, const struct stored_wal *stored,

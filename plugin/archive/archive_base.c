@@ -146,8 +146,8 @@ static void hash_view(struct arena *arena, const struct metadata *now, char out[
 }
 
 /*
- * Only a change in what this process sees counts.  A pod goes on seeing a file that was replaced, and
- * must not answer each nightly snapshot with one that has the old fingerprints.
+ * Only a change in what this process sees counts.  A pod goes on seeing a file that was replaced,
+ * and must not answer each nightly snapshot with one that has the old fingerprints.
  */
 static int follow_cluster(struct archive *a, const struct catalog_entry *base, bool is_damaged,
 			  struct err *err)

@@ -23,8 +23,8 @@ static void exit_stopped(int number)
 
 /*
  * At the start somebody is watching.  Later, whatever fails may be fixed while we wait, and a
- * process that was started again and again would take a base each time.  But only a new process gets
- * new credentials.
+ * process that was started again and again would take a base each time.  But only a new process
+ * gets new credentials.
  */
 static bool must_exit(const struct archive *archive, const struct err *err)
 {

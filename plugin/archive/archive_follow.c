@@ -8,8 +8,8 @@
 #include <time.h>
 
 /*
- * A change is marked as committed by the next write, within 2 s.  With a look every 2 s, and 5 s from
- * one segment to the next, it is stored within 10 s.
+ * A change is marked as committed by the next write, within 2 s.  With a look every 2 s, and 5 s
+ * from one segment to the next, it is stored within 10 s.
  */
 enum {
 	LOOK_MS = 2000,
@@ -85,8 +85,9 @@ static int ask_member(const struct follower *f, struct etcd_status *out, struct 
 }
 
 /*
- * Asks the member for its revision and HashKV.  The second status has an index at which that revision
- * was reached.  The WAL is worth shipping without a checkpoint, so a failure is only logged.
+ * Asks the member for its revision and HashKV.  The second status has an index at which that
+ * revision was reached.  The WAL is worth shipping without a checkpoint, so a failure is only
+ * logged.
  */
 static void take_checkpoint(struct follower *f)
 {

@@ -186,7 +186,9 @@ void merge_leftovers(struct follower *f, const struct wal_span *span, const stru
 		log_entry_next(&entries, &(size_t){ 0 }, &last);
 		log_entry_hash(&last, ours);
 	}
-	/* The member may be of another timeline.  If the last entry is the same, all before it are. */
+	/*
+	 * The member may be of another timeline.  If the last entry is the same, all before it are.
+	 */
 	if (m->parts &&
 	    !wal_segment_get(f->wal, part - 1, follower_ca(f), NULL, NULL, stored, NO_ERR) &&
 	    text_same(ours, stored))

@@ -6,7 +6,10 @@
 /* The node kills the browse's processes after LIMIT_S, even if this program is gone. */
 enum { LIMIT_S = 12 * 3600, MARGIN_S = 60, HOUR_S = 3600 };
 
-/* One host of each role: --node for the roles that it has, else the first; the same one if possible. */
+/*
+ * One host of each role: --node for the roles that it has, else the first; the same one if
+ * possible.
+ */
 static int pick_hosts(const char *node, const struct discovery *d, bool keep[], struct err *err)
 {
 	const size_t count = cluster_host_count(&d->cluster);

@@ -76,8 +76,8 @@ struct browse_kubeconfig {
 
 /*
  * Writes the kubeconfig with mode 0600: to --write-kubeconfig, which must not exist yet, or into a
- * temporary directory.  Also removes the temporary directories of killed browses.  `port` is the proxy's
- * local port.  -1: FILE.
+ * temporary directory.  Also removes the temporary directories of killed browses.  `port` is the
+ * proxy's local port.  -1: FILE.
  */
 int browse_kubeconfig_write(const struct browse *browse, unsigned port,
 			    struct browse_kubeconfig *out, struct err *err);
@@ -85,13 +85,16 @@ void browse_kubeconfig_remove(struct browse_kubeconfig *config);
 
 /* --- browse_shell.c: the command or shell that works with the snapshot, at our terminal. */
 
-/* argv[0] is searched in the PATH.  `changes`: see child_environment().  -1 (REMOTE): it cannot be started. */
+/*
+ * argv[0] is searched in the PATH.  `changes`: see child_environment().  -1 (REMOTE): it cannot be
+ * started.
+ */
 int browse_command_start(const char *const argv[], const char *const changes[], struct child *out,
 			 struct err *err);
 
 /*
- * Starts bash, or else sh, with `shown` in the prompt.  It reads no startup files: they often set another
- * KUBECONFIG, and nobody should mistake the live cluster for the snapshot.  -1: as above.
+ * Starts bash, or else sh, with `shown` in the prompt.  It reads no startup files: they often set
+ * another KUBECONFIG, and nobody should mistake the live cluster for the snapshot.  -1: as above.
  */
 int browse_shell_start(const struct browse_kubeconfig *config, const char *shown, struct child *out,
 		       struct err *err);

@@ -202,8 +202,7 @@ static const struct flag copy_flags[] = {
 	  "Allow an unencrypted snapshot in a remote store" },
 	{ GROUP_ACTION, "wal", 0, FLAG_CHOICE, OPTION(wal), "true|false",
 	  "Also copy the archived WAL from this snapshot on; a later copy adds what is new "
-	  "(default: "
-	  "if there is one)" },
+	  "(default: if there is one)" },
 	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "name",
 	  "Print only the snapshot's name" },
 	{ 0 },

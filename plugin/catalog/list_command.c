@@ -69,8 +69,7 @@ static int cmd_list(const struct options *opts, struct err *err)
 static const struct flag list_flags[] = {
 	{ GROUP_ACTION, "check", 0, FLAG_BOOL, OPTION(check), NULL,
 	  "Exit with 6 when a snapshot is missing or has the wrong size, a metadata file is "
-	  "unreadable "
-	  "or wrongly signed, or an earlier snapshot was replaced" },
+	  "unreadable or wrongly signed, or an earlier snapshot was replaced" },
 	{ 0 },
 };
 

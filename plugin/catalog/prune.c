@@ -238,8 +238,9 @@ static bool keep_keys_of(const struct catalog *catalog, const struct catalog_ent
 }
 
 /*
- * A snapshot stays for as long as its control plane's files count for one that is kept, or are the last
- * with an encryption key that a kept one needs.  It may be newer than that one, and need keys itself.
+ * A snapshot stays for as long as its control plane's files count for one that is kept, or are the
+ * last with an encryption key that a kept one needs.  It may be newer than that one, and need keys
+ * itself.
  */
 static void keep_keys(const struct catalog *catalog, struct retention_verdict *verdicts)
 {
@@ -364,7 +365,9 @@ static int remove_snapshots(struct store *store, const struct catalog *catalog,
 	return 0;
 }
 
-/* When the snapshots were taken whose metadata cannot be read, by their names.  A 0 ends the list. */
+/*
+ * When the snapshots were taken whose metadata cannot be read, by their names.  A 0 ends the list.
+ */
 static const uint64_t *unread_times(const struct catalog *catalog)
 {
 	uint64_t *times = arena_alloc(catalog->arena, (catalog->count + 1) * sizeof(*times));

@@ -1,6 +1,6 @@
 /*
- * kit: the recovery kit, one file with a profile, the secret keys, and what to type.  All but the keys
- * is in comments, so it is also an identity file for --identity and for age itself.
+ * kit: the recovery kit, one file with a profile, the secret keys, and what to type.  All but the
+ * keys is in comments, so it is also an identity file for --identity and for age itself.
  */
 #pragma once
 

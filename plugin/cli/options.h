@@ -146,10 +146,11 @@ int schedule_options_read(const struct options *opts, struct arena *arena, struc
 			  struct err *err);
 
 /*
- * Completes another command, so that it reaches the cluster and the store as this one does.  `words`
- * are its name and up to 16 arguments, and end with NULL.  They get those of the typed flags about
- * access that the other command takes, and that they do not have.  out[0] is the program; the list ends
- * with NULL, and leaves room for 4 more words.  Returns its length.  Strings are borrowed, or in the arena.
+ * Completes another command, so that it reaches the cluster and the store as this one does.
+ * `words` are its name and up to 16 arguments, and end with NULL.  They get those of the typed
+ * flags about access that the other command takes, and that they do not have.  out[0] is the
+ * program; the list ends with NULL, and leaves room for 4 more words.  Returns its length.  Strings
+ * are borrowed, or in the arena.
  */
 size_t options_hand_on(const struct options *opts, const char *const words[], struct arena *arena,
 		       const char *out[COMMAND_WORDS_MAX]);

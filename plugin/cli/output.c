@@ -259,7 +259,10 @@ void print_error(const struct err *err)
 		print_notice("hint: %s", err->hint);
 }
 
-/* errno may be that of an earlier write, so ask the descriptor itself.  See main.c for a closed one. */
+/*
+ * errno may be that of an earlier write, so ask the descriptor itself.  See main.c for a closed
+ * one.
+ */
 static bool reader_is_gone(void)
 {
 	struct pollfd out = { STDOUT_FILENO, POLLOUT, 0 };

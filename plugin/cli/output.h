@@ -38,13 +38,14 @@ void print_field(const char *name, const char *fmt, ...) __attribute__((format(p
 /* The same for the plan of a run: indented, to stderr.  Both wrap the value on a terminal. */
 void print_plan_line(const char *name, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /*
- * How many bytes of `text` go on a line of `width` columns (0: unlimited), up to a space.  A word is
- * never cut.  A command starts a new line and is not cut either, so that it can be pasted.
+ * How many bytes of `text` go on a line of `width` columns (0: unlimited), up to a space.  A word
+ * is never cut.  A command starts a new line and is not cut either, so that it can be pasted.
  */
 size_t wrap_length(const char *text, size_t width);
 /*
  * Appends `text` to `out`, with spaces added so that a terminal of `width` columns (0: unlimited)
- * wraps between words.  Adds no newline, so a command can still be pasted.  At most doubles the size.
+ * wraps between words.  Adds no newline, so a command can still be pasted.  At most doubles the
+ * size.
  */
 void soft_wrap(const char *text, size_t width, struct buf *out);
 /* To stdout, without escaping. */

@@ -37,8 +37,8 @@ static bool is_other_cluster(const struct tree *profile, const struct profile_co
 }
 
 /*
- * kubeadm gives the context of every cluster the same name, so the CA decides among several.  If none
- * fits, one is returned nevertheless, to be refused.
+ * kubeadm gives the context of every cluster the same name, so the CA decides among several.  If
+ * none fits, one is returned nevertheless, to be refused.
  */
 static const struct tree *find_by_context(const struct tree *file,
 					  const struct profile_context *context)
@@ -167,7 +167,8 @@ static void use_aws_values(struct store_s3_settings *s3)
 
 /*
  * Lists the settings that do not apply to this command line, as " a b ".  An encryption that was
- * chosen there replaces the profile's as a whole, and `save` could not verify it with the profile's key.
+ * chosen there replaces the profile's as a whole, and `save` could not verify it with the profile's
+ * key.
  */
 static const char *overridden_settings(const struct options *opts, struct arena *arena)
 {

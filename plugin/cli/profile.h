@@ -26,9 +26,9 @@ struct profile_context profile_context(const struct kube_settings *settings, str
 const char *profile_name(const struct options *opts, struct arena *arena);
 
 /*
- * Returns the profile that repeats this command line, in the arena: the settings of its flags, of the
- * environment and of the profile in use, with absolute paths; and the CAs, nodes and host keys of
- * `d`.  Its name is profile_name().
+ * Returns the profile that repeats this command line, in the arena: the settings of its flags, of
+ * the environment and of the profile in use, with absolute paths; and the CAs, nodes and host keys
+ * of `d`.  Its name is profile_name().
  */
 struct tree *profile_make(const struct options *opts, struct discovery *d, struct arena *arena);
 

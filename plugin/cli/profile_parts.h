@@ -36,8 +36,8 @@ struct texts profile_values(const struct tree *entry);
 /* --- kit.c */
 
 /*
- * Returns the kit's checked profile, in the arena, and adds its secret keys to `identities`.  The file
- * is read once, so it may be a pipe.  NULL: CONFIG.
+ * Returns the kit's checked profile, in the arena, and adds its secret keys to `identities`.  The
+ * file is read once, so it may be a pipe.  NULL: CONFIG.
  */
 const struct tree *kit_read(const char *path, struct arena *arena,
 			    struct age_identities *identities, struct err *err);

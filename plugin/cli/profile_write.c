@@ -67,7 +67,7 @@ static const struct tree *find_node(const struct tree *profile, const char *name
 	return NULL;
 }
 
-/* Adds the nodes of the list.  One that was not reached keeps the host key that it has in `before`. */
+/* Adds the listed nodes.  A node that was not reached keeps its host key from `before`. */
 static void add_nodes(const struct tree *list, const struct tree *before, bool pinned,
 		      struct tree *profile, struct arena *arena)
 {

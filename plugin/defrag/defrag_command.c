@@ -147,7 +147,7 @@ static int defragment(struct node *node, void *arg, struct err *err)
 	scoped(etcd_client) struct etcd_client *client = etcd_client_new(
 		node, &defrag->found->cluster.members[node->index], deadline_in(REQUEST_MS), err);
 
-	/* Each member carries a compaction out at its own pace, so each is asked, and waited for. */
+	/* Each member compacts at its own pace, so each is asked, and waited for. */
 	if (!client || (defrag->compact_to && !defrag->now[node->index].learner &&
 			etcd_compact(client, defrag->compact_to, deadline_in(timeout_ms), err)))
 		return -1;

@@ -69,9 +69,9 @@ int drill_local(struct drill *drill, struct err *err);
 int drill_play(struct drill *drill, const struct playbook *book, struct err *err);
 
 /*
- * For drill and browse: plays play->playbook for the plan with a journal, calls `work` (may be NULL)
- * when that is done, and undoes it.  *progress must have been begun.  Returns the result of `work`,
- * or as drill_play().  The page gets the journal, the outcome and the times.
+ * For drill and browse: plays play->playbook for the plan with a journal, calls `work` (may be
+ * NULL) when that is done, and undoes it.  *progress must have been begun.  Returns the result of
+ * `work`, or as drill_play().  The page gets the journal, the outcome and the times.
  */
 typedef int drill_work_fn(void *arg, struct err *err);
 int drill_play_and_undo(struct plan *plan, struct play *play, struct progress *progress,
@@ -123,8 +123,8 @@ uint64_t drill_results_forecast(const struct plan *plan, const struct progress *
 /* --- drill_cleanup.c: removes what a killed drill or browse has left on the nodes. */
 
 /*
- * Undoes the drills and browses that are certainly dead: their process on the local machine is gone, or
- * they are well past their time limit.  -1: as find_run and run_playbook.
+ * Undoes the drills and browses that are certainly dead: their process on the local machine is
+ * gone, or they are well past their time limit.  -1: as find_run and run_playbook.
  */
 int drill_cleanup(const struct drill_settings *settings, const struct discovery *discovery,
 		  struct err *err);

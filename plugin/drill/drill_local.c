@@ -1,5 +1,6 @@
 /*
- * All members run on the local machine, listen only on 127.0.0.1, and require the drill's certificate.
+ * All members run on the local machine, listen only on 127.0.0.1, and require the drill's
+ * certificate.
  */
 #include "plugin/drill/drill.h"
 

@@ -1,6 +1,7 @@
 /*
- * files: the plan of repair files and repair certs.  Their runs are only on the hosts that need them, and
- * their cluster has hosts but no members: a host's etcd.yaml may be the very file that is missing.
+ * files: the plan of repair files and repair certs.  Their runs are only on the hosts that need
+ * them, and their cluster has hosts but no members: a host's etcd.yaml may be the very file that is
+ * missing.
  */
 #pragma once
 
@@ -35,8 +36,8 @@ void files_release(struct files *files);
 #define files_scoped files_release
 
 /*
- * Finds the cluster, whatever is wrong with it, and makes the new files in memory.  Unless nodes are
- * named, a renewal takes all control planes that answer, and a restore those that need it.  The
+ * Finds the cluster, whatever is wrong with it, and makes the new files in memory.  Unless nodes
+ * are named, a renewal takes all control planes that answer, and a restore those that need it.  The
  * discovery keeps only these hosts.  -1: as discover() and file_repair_restore(); USAGE (no such
  * node); REMOTE (a named one cannot be read; or nothing is to be done on those that can).
  */

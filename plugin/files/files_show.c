@@ -2,7 +2,10 @@
 
 enum { FILES_SHOWN = 3 };
 
-/* The files that come the same way as `first` does: "a, b, c and 17 more".  NULL: it is not the first. */
+/*
+ * The files that come the same way as `first` does: "a, b, c and 17 more".  NULL: it is not the
+ * first.
+ */
 static const char *list_alike(struct arena *arena, const struct tree *changes,
 			      const struct tree *first, bool all)
 {

@@ -223,7 +223,9 @@ int history_read(const struct discovery *d, const struct snapshot_settings *sett
 
 	if (read_all(&reading, d, name, (struct wal_range){ 0 }, err))
 		return -1;
-	/* Without Leases only the store tells the time, and only it has a timeline that was undone. */
+	/*
+	 * Without Leases only the store tells the time, and only it has a timeline that was undone.
+	 */
 	if (!d || !reading.sources.archive.count ||
 	    (reading.clock.count && !wal_joined_store_differs(reading.sources.wal)))
 		return 0;

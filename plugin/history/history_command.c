@@ -143,7 +143,9 @@ static bool is_plain_word(const char *word)
 			    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.:-_")];
 }
 
-/* The smaller remedy comes first.  Without --at, both commands find the exact revision themselves. */
+/*
+ * The smaller remedy comes first.  Without --at, both commands find the exact revision themselves.
+ */
 static void print_commands(const struct options *opts, const struct history *h,
 			   const struct change *c)
 {

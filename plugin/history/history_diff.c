@@ -44,7 +44,10 @@ int history_diff_read_versions(struct history_diff *diff, struct etcd_client *et
 	return etcd_history(etcd, add_event, &c, &oldest, err);
 }
 
-/* The version that the change has written.  Its revision may be estimated, so the bytes are compared. */
+/*
+ * The version that the change has written.  Its revision may be estimated, so the bytes are
+ * compared.
+ */
 static const struct etcd_record *find_written(const struct history_diff *diff,
 					      const struct change *change)
 {

@@ -1,6 +1,7 @@
 /*
- * history_diff: what a change has done to its object, and who made it.  JSON, Secrets and ConfigMaps
- * are decoded here.  For other kinds, and for what is encrypted at rest, an API server is asked.
+ * history_diff: what a change has done to its object, and who made it.  JSON, Secrets and
+ * ConfigMaps are decoded here.  For other kinds, and for what is encrypted at rest, an API server
+ * is asked.
  */
 #pragma once
 
@@ -23,8 +24,8 @@ int history_diff_read_versions(struct history_diff *diff, struct etcd_client *et
 			       const char *name, struct err *err);
 
 /*
- * Adds to `item`: "manager", "differences" (see object_diff()), and "limit", which says why those may
- * be incomplete.  Each is null if there is none.  The change must have its values.
+ * Adds to `item`: "manager", "differences" (see object_diff()), and "limit", which says why those
+ * may be incomplete.  Each is null if there is none.  The change must have its values.
  */
 void history_diff_describe(const struct history_diff *diff, const struct change *change,
 			   struct tree *item);

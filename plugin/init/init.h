@@ -1,6 +1,7 @@
 /*
- * init: the parts of setting up a cluster's backups.  init_command.c calls them in order.  Each part
- * first finds out what differs from the plan, so a second run goes on where the first has stopped.
+ * init: the parts of setting up a cluster's backups.  init_command.c calls them in order.  Each
+ * part first finds out what differs from the plan, so a second run goes on where the first has
+ * stopped.
  */
 #pragma once
 
@@ -23,8 +24,8 @@ struct init_store {
 
 /*
  * Lists the store; one that does not exist yet is empty.  `own` describes the live cluster.  Always
- * release out->catalog.  -1: the store's error; UNSAFE, it has none of this cluster's snapshots, but
- * another cluster's, or objects that are not ours.
+ * release out->catalog.  -1: the store's error; UNSAFE, it has none of this cluster's snapshots,
+ * but another cluster's, or objects that are not ours.
  */
 int init_store_read(const struct store_options *options, const struct metadata *own,
 		    struct init_store *out, struct err *err);
@@ -33,13 +34,17 @@ int init_store_read(const struct store_options *options, const struct metadata *
 const struct catalog_entry *init_store_survey(struct init_store *store, const struct metadata *own);
 
 /*
- * Whether the newest snapshot makes another one needless: it is recent, of this timeline and for these
- * recipients (see age_recipients_hash()), and the store has the control plane's current files for it.
+ * Whether the newest snapshot makes another one needless: it is recent, of this timeline and for
+ * these recipients (see age_recipients_hash()), and the store has the control plane's current files
+ * for it.
  */
 bool init_store_is_current(const struct init_store *store, const struct metadata *own,
 			   const char *recipients, uint64_t now);
 
-/* Writes, reads and removes INIT_PROBE.  A failed removal is only a warning.  -1: the store's error. */
+/*
+ * Writes, reads and removes INIT_PROBE.  A failed removal is only a warning.  -1: the store's
+ * error.
+ */
 int init_store_probe(const struct store_options *options, struct err *err);
 
 /* --- init_jobs.c: the CronJob, the Deployment that ships the WAL, and their Secret. */
@@ -60,8 +65,8 @@ struct init_jobs {
 };
 
 /*
- * Compares the objects with the cluster's, and changes nothing.  With `credentials` it adds the Secret
- * that has those of the store.  -1: KUBE; UNSAFE (another CronJob saves there); CONFIG (the
+ * Compares the objects with the cluster's, and changes nothing.  With `credentials` it adds the
+ * Secret that has those of the store.  -1: KUBE; UNSAFE (another CronJob saves there); CONFIG (the
  * credentials expire).
  */
 int init_jobs_plan(struct init_jobs *jobs, bool credentials, struct err *err);

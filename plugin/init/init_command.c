@@ -25,7 +25,9 @@ enum way { WAY_SKIPPED, WAY_APPLIED, WAY_PRINTED, WAY_UNITS };
 
 struct init {
 	struct arena *arena;
-	/* The command line with all defaults filled in, as if `save`, `schedule` or `drill` had it. */
+	/*
+	 * The command line with all defaults filled in, as if `save`, `schedule` or `drill` had it.
+	 */
 	struct options opts;
 	const char *skipped; /* " archive drill " */
 	struct discovery found;
@@ -121,7 +123,9 @@ static int read_cluster_and_store(struct init *init, struct err *err)
 	return 0;
 }
 
-/* A path that is named after the profile: in the directory of the profiles, or in the current one. */
+/*
+ * A path that is named after the profile: in the directory of the profiles, or in the current one.
+ */
 static const char *default_path(struct init *init, bool with_profiles, const char *ending)
 {
 	const char *profiles = profile_path(init->arena);
@@ -212,7 +216,7 @@ static int plan_files(struct init *init, struct err *err)
 	if (profile_write(init->profile, true, &init->profile_change, err))
 		return -1;
 	const char *key = file_absolute(init->arena, o->keys.identity_files.items[0]);
-	/* The kit is written before the profile.  So there was one, and it may be in the safe by now. */
+	/* The kit is written before the profile, so a kit exists.  It may be in a safe by now. */
 	if (!o->profile.kit && init->profile_change == PROFILE_UNCHANGED && !init->makes_key &&
 	    file_is_missing(init->kit))
 		init->kit = NULL;

@@ -1,4 +1,6 @@
-/* init_watch: sees the first job's snapshot and the first segment of the WAL arrive in the store. */
+/*
+ * init_watch: sees the first job's snapshot and the first segment of the WAL arrive in the store.
+ */
 #include "plugin/init/init.h"
 
 #include "base/json.h"
@@ -69,8 +71,8 @@ static int delete (const struct watch *w, const char *path, struct err *err)
 }
 
 /*
- * -1: a pod has a problem.  Those of an earlier try do not count: they have another image, or another
- * owner than this UID (NULL: any).
+ * -1: a pod has a problem.  Those of an earlier try do not count: they have another image, or
+ * another owner than this UID (NULL: any).
  */
 static int check_pods(const struct watch *w, struct arena *arena, const char *path,
 		      const char *owner, struct err *err)
@@ -143,7 +145,10 @@ static int wait_for_segment(struct watch *w, uint64_t after, const char *what, s
 			arena_printf(w->jobs->arena, "deployment/%s-archive", w->s->name), err);
 }
 
-/* A pod reads its Secret only once, and one that has failed waits for minutes before it tries again. */
+/*
+ * A pod reads its Secret only once, and one that has failed waits for minutes before it tries
+ * again.
+ */
 static int restart_archive(const struct watch *w, struct err *err)
 {
 	struct err problem = ERR_INIT;
@@ -154,7 +159,9 @@ static int restart_archive(const struct watch *w, struct err *err)
 	return delete (w, w->archive_pods, err);
 }
 
-/* As `kubectl create job --from`.  Its pod reports a failure at once, and does not try for an hour. */
+/*
+ * As `kubectl create job --from`.  Its pod reports a failure at once, and does not try for an hour.
+ */
 static int start_job(const struct watch *w, struct err *err)
 {
 	struct arena *arena = w->jobs->arena;
@@ -279,7 +286,9 @@ int init_watch(const struct init_jobs *jobs, const struct metadata *own, uint64_
 	if (store_options_open(s->save->store, s->save->store->to, -1, &store, err))
 		return -1;
 	w.store = store;
-	/* A new archive begins with a snapshot, and one of the same second would get the same name. */
+	/*
+	 * A new archive begins with a snapshot, and one of the same second would get the same name.
+	 */
 	if (s->ships_wal && (restart_archive(&w, err) ||
 			     wait_for_segment(&w, 0, "the first segment of the WAL", err)))
 		return -1;

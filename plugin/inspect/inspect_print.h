@@ -23,9 +23,9 @@ struct inspection {
 };
 
 /*
- * Prints to stdout.  -o json, yaml: a SnapshotInspection, whose `metadata` may be null.  -o name: the
- * name.  Otherwise a summary and tables of members, resources (by namespace with -o wide) and the
- * largest objects.  -1: as print_flush.
+ * Prints to stdout.  -o json, yaml: a SnapshotInspection, whose `metadata` may be null.  -o name:
+ * the name.  Otherwise a summary and tables of members, resources (by namespace with -o wide) and
+ * the largest objects.  -1: as print_flush.
  */
 int inspect_print(const struct inspection *inspection, const struct print_settings *print,
 		  struct err *err);

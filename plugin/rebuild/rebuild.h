@@ -47,17 +47,18 @@ void rebuild_release(struct rebuild *rebuild); /* a zeroed struct is allowed */
 #define rebuild_scoped rebuild_release
 
 /*
- * Begins the plan with that snapshot, as plan_open and plan_read_keys, and opens the control plane's
- * files.  Only --at asks a host, to replay the WAL there, and only with `may_ask`.  -1: as those,
- * pki_archive_open and rebuild_check_ca; UNSAFE, its etcd was external.
+ * Begins the plan with that snapshot, as plan_open and plan_read_keys, and opens the control
+ * plane's files.  Only --at asks a host, to replay the WAL there, and only with `may_ask`.  -1: as
+ * those, pki_archive_open and rebuild_check_ca; UNSAFE, its etcd was external.
  */
 int rebuild_open(const struct rebuild_settings *settings, const char *name, bool may_ask,
 		 struct plan *plan, struct rebuild *out, struct err *err);
 
 /*
  * For a host that joins a cluster that works: takes the files and kubeadm's configuration from that
- * control plane.  `old` is the one that is gone; its strings are borrowed.  prefix: of the API server's
- * keys.  -1: as pki_files_read, pki_archive_check and etcd_get_value; CONFIG, there is no kubeadm-config.
+ * control plane.  `old` is the one that is gone; its strings are borrowed.  prefix: of the API
+ * server's keys.  -1: as pki_files_read, pki_archive_check and etcd_get_value; CONFIG, there is no
+ * kubeadm-config.
  */
 int rebuild_open_peer(struct node *node, const struct member *member, const char *prefix,
 		      struct old_host old, struct rebuild *out, struct err *err);
@@ -98,7 +99,7 @@ void rebuild_show(const struct rebuild *rebuild, const struct plan *plan,
 		  struct discovery *discovery, bool asked, bool wide);
 
 /*
- * After a rebuild that has succeeded, whoever began it: fixes the workers or says how, and writes the
- * kubeconfig.  What fails here is a warning, with the way by hand.
+ * After a rebuild that has succeeded, whoever began it: fixes the workers or says how, and writes
+ * the kubeconfig.  What fails here is a warning, with the way by hand.
  */
 void rebuild_end(const struct plan *plan, const struct discovery *discovery);

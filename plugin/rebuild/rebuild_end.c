@@ -38,7 +38,10 @@ static void update_workers(const struct tree *notes, const char *workers,
 		     server, workers ? "other " : "", server);
 }
 
-/* A key that kubeadm does not write; NULL: none.  With others, kubectl runs programs or reads files. */
+/*
+ * A key that kubeadm does not write; NULL: none.  With others, kubectl runs programs or reads
+ * files.
+ */
 static const char *unknown_key(const struct tree *tree)
 {
 	const char *key = NULL;

@@ -1,6 +1,6 @@
 /*
- * rebuild_nodes: makes a new control plane's files from those of an old one.  The manifests are edited
- * as text, because kubeadm would make them without what people have added by hand.
+ * rebuild_nodes: makes a new control plane's files from those of an old one.  The manifests are
+ * edited as text, because kubeadm would make them without what people have added by hand.
  */
 #include "plugin/rebuild/rebuild.h"
 
@@ -149,8 +149,8 @@ static void add_images(struct arena *arena, const struct tree *pod, struct tree 
 }
 
 /*
- * The mark is in etcd's manifest, because the pods of `schedule` read that, and a restore keeps it.  Files
- * that were saved from a rehearsal have it already.  NULL: as static_pod_annotate().
+ * The mark is in etcd's manifest, because the pods of `schedule` read that, and a restore keeps it.
+ * Files that were saved from a rehearsal have it already.  NULL: as static_pod_annotate().
  */
 static const char *mark_rehearsal(const struct making *m, const char *text, struct err *err)
 {
@@ -244,7 +244,9 @@ static struct tree *describe_pod(struct arena *arena, const struct tree *pod, co
 	return map;
 }
 
-/* kubelet starts whatever lies in its directory.  A copy of a manifest there must not start early. */
+/*
+ * kubelet starts whatever lies in its directory.  A copy of a manifest there must not start early.
+ */
 static void add_other_pod(struct making *m, const char *name, const char *text)
 {
 	const struct tree *pod = yaml_parse(m->arena, text, strlen(text), MANIFEST_MAX, NO_ERR);
@@ -281,7 +283,10 @@ static void make_files(struct making *m)
 	}
 }
 
-/* Whether another static pod mounts the socket's directory: then that is the plugin, and starts first. */
+/*
+ * Whether another static pod mounts the socket's directory: then that is the plugin, and starts
+ * first.
+ */
 static bool is_served_by_pod(const struct making *m, const char *socket)
 {
 	const char *directory =
@@ -330,8 +335,8 @@ static void find_needs(struct making *m)
 }
 
 /*
- * kubelet's old flags, as kubeadm's kubeletExtraArgs: a list since v1beta4, a map before.  Some were
- * about the old host.
+ * kubelet's old flags, as kubeadm's kubeletExtraArgs: a list since v1beta4, a map before.  Some
+ * were about the old host.
  */
 static struct tree *kubelet_flags(const struct making *m, bool as_map)
 {
@@ -380,7 +385,10 @@ static int make_kubeadm_config(struct making *m, const struct rebuild *r, const 
 	if (yaml_write(init, &text, err))
 		return -1;
 	kubelet = kubelet ? kubelet : r->kubelet_config;
-	/* the cluster's own, as update-server will leave it: every certificate must name the endpoint */
+	/*
+	 * the cluster's own, as update-server will leave it: every certificate must name the
+	 * endpoint
+	 */
 	const char *cluster = readdress(m->arena, r->kubeadm_config, m->moves + OWN_MOVES,
 					m->move_count - OWN_MOVES);
 	tree_set_string(m->arena, m->out->run_files, REBUILD_KUBEADM,

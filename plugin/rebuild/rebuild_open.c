@@ -235,9 +235,9 @@ struct replay_hosts {
 };
 
 /*
- * The replay runs the image that the files name, on the store's data, before the user has seen a plan.
- * So the chain of trust comes first: the profile or the kubeconfig has the files' CA, and their etcd
- * CA must have signed the base.
+ * The replay runs the image that the files name, on the store's data, before the user has seen a
+ * plan.  So the chain of trust comes first: the profile or the kubeconfig has the files' CA, and
+ * their etcd CA must have signed the base.
  */
 static int find_hosts(void *arg, const struct snapshot *base, struct pitr_hosts *out,
 		      struct err *err)

@@ -11,7 +11,10 @@
 
 enum { ASK_MS = 5000, LOGIN_MS = 15 * 1000, PEM_MAX = 256 * 1024 };
 
-/* The user's kubeconfig; NULL: there is none.  One that is faulty must not switch the CA's check off. */
+/*
+ * The user's kubeconfig; NULL: there is none.  One that is faulty must not switch the CA's check
+ * off.
+ */
 static int open_kubeconfig(const struct kube_settings *settings, struct kube **out, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
@@ -44,8 +47,8 @@ static int check_known_ca(struct rebuild *r, const struct known_cluster *known, 
 }
 
 /*
- * No node is left to vouch for anything, so trust begins at the profile or the kubeconfig: it has the
- * CA, the files have that CA's key, and their etcd CA has signed the metadata.
+ * No node is left to vouch for anything, so trust begins at the profile or the kubeconfig: it has
+ * the CA, the files have that CA's key, and their etcd CA has signed the metadata.
  */
 static int check_ca(struct rebuild *r, const struct known_cluster *known, const struct kube *kube,
 		    struct err *err)

@@ -1,7 +1,7 @@
 /*
  * recover: looks at the cluster, makes the first repair that the diagnosis offers, and looks again.
- * A remedy is a command line.  It is parsed and run as if it had been typed, so that what this command
- * shows is what it does, and each repair has its own checks, plan and question.
+ * A remedy is a command line.  It is parsed and run as if it had been typed, so that what this
+ * command shows is what it does, and each repair has its own checks, plan and question.
  */
 #include "plugin/cli/options.h"
 #include "plugin/cli/profile.h"
@@ -11,7 +11,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* How long what may pass by itself is waited for.  After a repair, kubelet restarts pods with a delay. */
+/*
+ * How long what may pass by itself is waited for.  After a repair, kubelet restarts pods with a
+ * delay.
+ */
 enum { PATIENCE_MS = 30 * 1000, PATIENCE_AFTER_REPAIR_MS = 120 * 1000, PAUSE_S = 2 };
 /* How often a plan may turn out to be out of date, before recover gives up. */
 enum { OUTDATED_MAX = 3 };
@@ -263,7 +266,9 @@ static void keep_repair(struct recover *r, const struct finding *f, struct repai
 	out->nodes_after = arena_strdup(r->arena, f->nodes_after);
 }
 
-/* Looks until there is a repair to make, which sets out->count, or there is none: then the result. */
+/*
+ * Looks until there is a repair to make, which sets out->count, or there is none: then the result.
+ */
 static int find_repair(struct recover *r, struct repair *out, struct err *err)
 {
 	for (r->waits_until = 0;; sleep(PAUSE_S)) {

@@ -1,6 +1,6 @@
 /*
- * replace: the plan for one control plane that is broken or gone, while the others serve.  Nothing here
- * changes a host.
+ * replace: the plan for one control plane that is broken or gone, while the others serve.  Nothing
+ * here changes a host.
  */
 #pragma once
 
@@ -35,15 +35,16 @@ struct replace_choice {
 };
 
 /*
- * Sets is_peer and first_peer, without `listed`.  -1 (UNSAFE): no other member works, or two members
- * each claim to be the cluster.  With ignores_history the node, and those that follow it, are wrong.
+ * Sets is_peer and first_peer, without `listed`.  -1 (UNSAFE): no other member works, or two
+ * members each claim to be the cluster.  With ignores_history the node, and those that follow it,
+ * are wrong.
  */
 int replace_choose_peers(const struct replace_facts *facts, bool ignores_history,
 			 struct replace_choice *choice, struct err *err);
 
 /*
- * Then sets is_old.  -1 (UNSAFE): the member is healthy; the quorum would be at risk; the new name or
- * address is another member's; another member must be repaired first.
+ * Then sets is_old.  -1 (UNSAFE): the member is healthy; the quorum would be at risk; the new name
+ * or address is another member's; another member must be repaired first.
  */
 int replace_choose_old(const struct replace_facts *facts, struct replace_choice *choice,
 		       struct err *err);
@@ -78,8 +79,8 @@ void replace_release(struct replace *replace);
 #define replace_scoped replace_release
 
 /*
- * Finds the cluster and the node, decides, and completes `plan` and `book` for `own`.  The checks of
- * the playbook come next.  -1: USAGE, UNSAFE, or as discover() and rebuild_open_peer().
+ * Finds the cluster and the node, decides, and completes `plan` and `book` for `own`.  The checks
+ * of the playbook come next.  -1: USAGE, UNSAFE, or as discover() and rebuild_open_peer().
  */
 int replace_plan(const struct replace_settings *settings, struct replace *replace, struct err *err);
 

@@ -106,8 +106,7 @@ static const struct flag replace_flags[] = {
 	  "Do not ask for confirmation" },
 	{ GROUP_ACTION, "dry-run", 0, FLAG_DRY_RUN, OPTION(dry_run), "none|client|server",
 	  "Make every check and show the plan; a blank host pulls the images that it lacks.  "
-	  "client "
-	  "and server are the same" },
+	  "client and server are the same" },
 	{ GROUP_ACTION, "assume-down", 0, FLAG_BOOL, OPTION(without.assume_down), NULL,
 	  "With --with: assume that NODE is down, even if this cannot be checked" },
 	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",

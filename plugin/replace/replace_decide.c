@@ -54,8 +54,7 @@ static int refuse_split(const struct replace_facts *f, size_t first, const char 
 
 	err_set(err, ERR_UNSAFE,
 		"%s and %s each claim to be the cluster, and both have data: cluster %llx at "
-		"revision "
-		"%llu, and cluster %llx at revision %llu",
+		"revision %llu, and cluster %llx at revision %llu",
 		f->others->hosts[first].node.name, name, (unsigned long long)one->cluster_id,
 		(unsigned long long)one->revision, (unsigned long long)rival->status.cluster_id,
 		(unsigned long long)rival->status.revision);
@@ -135,7 +134,10 @@ static bool is_listed(const struct replace_facts *f, uint64_t id)
 	return false;
 }
 
-/* The node's own member makes way; and a learner that an earlier attempt has left at the new address. */
+/*
+ * The node's own member makes way; and a learner that an earlier attempt has left at the new
+ * address.
+ */
 static int find_old(const struct replace_facts *f, struct replace_choice *c, struct err *err)
 {
 	size_t voters = 0;

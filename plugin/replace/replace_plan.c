@@ -1,6 +1,7 @@
 /*
- * replace_plan: collects the facts, and makes the plan.  The other hosts and the node are discovered
- * apart: the node may be blank, gone or a cluster of its own, and only it takes part in the run.
+ * replace_plan: collects the facts, and makes the plan.  The other hosts and the node are
+ * discovered apart: the node may be blank, gone or a cluster of its own, and only it takes part in
+ * the run.
  */
 #include "plugin/replace/replace.h"
 
@@ -236,7 +237,10 @@ static struct tree *make_join(struct replace *r)
 	return join;
 }
 
-/* Its member is harmless once it is removed, but its API server, controllers and kube-vip are not. */
+/*
+ * The old node's member is harmless once it is removed, but its API server, controllers and
+ * kube-vip are not.
+ */
 static int check_old_is_down(const struct replace_settings *settings, struct replace *r,
 			     struct err *err)
 {
@@ -338,7 +342,8 @@ static int plan_run(struct replace *r, struct err *err)
 	ctx->operator= run_operator(r->plan.arena);
 	ctx->alone = r->plan.without_api = true;
 	ctx->join = r->join = make_join(r);
-	ctx->snapshot_size = r->others.hosts[r->choice.first_peer].status.db_size; /* it gets one */
+	/* The leader sends the new member a snapshot of this size. */
+	ctx->snapshot_size = r->others.hosts[r->choice.first_peer].status.db_size;
 	if (run_playbook_read(&r->plan, r->donor ? "repair-blank" : "repair-node", &r->book, err) ||
 	    plan_members(&r->plan, &r->own, err))
 		return -1;

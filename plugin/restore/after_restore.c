@@ -18,7 +18,10 @@ int after_restore_check(const struct plan_settings *settings, const struct plan 
 
 	if (!(carried->alarms & ~(unsigned)ETCD_ALARM_NOSPACE))
 		return 0;
-	/* It is about a member's database, and this data is from none: an earlier snapshot and the WAL. */
+	/*
+	 * The alarm is about a member's database, but this data comes from an earlier snapshot and
+	 * the WAL.
+	 */
 	if (recovery && !recovery->from_member && !recovery->base_has_alarms &&
 	    !settings->keep_alarms)
 		return 0;
@@ -184,12 +187,11 @@ const char *after_restore_kubeadm(const struct after_restore *after, const struc
 
 	if (!now || *before != 'v' || *now != 'v' || !text_minor_differs(before + 1, now + 1))
 		return NULL;
-	return arena_printf(
-		arena,
-		"kubeadm-config names %s, but the nodes run %s: that stops kubeadm upgrade.  After "
-		"the restore, "
-		"set kubernetesVersion to %s: kubectl -n kube-system edit configmap kubeadm-config",
-		before, now, now);
+	return arena_printf(arena,
+			    "kubeadm-config names %s, but the nodes run %s: that stops kubeadm "
+			    "upgrade.  After the restore, set kubernetesVersion to %s: kubectl -n "
+			    "kube-system edit configmap kubeadm-config",
+			    before, now, now);
 }
 
 static void show_hazard(const char *label, const char *what, const struct hazard_list *list)

@@ -66,9 +66,10 @@ void after_restore_others_show(const struct after_restore *after,
 			       const struct discovery *discovery);
 
 /*
- * A control plane that joined after the snapshot would come back as a worker.  _name gives the name of
- * a host's Node if the snapshot lacks it, or NULL.  _node makes play_node.joined_later of that Node as
- * it is now (NULL: not known).  _ask does both for all hosts, and takes them out of `new_nodes`.
+ * A control plane that joined after the snapshot would come back as a worker.  _name gives the name
+ * of a host's Node if the snapshot lacks it, or NULL.  _node makes play_node.joined_later of that
+ * Node as it is now (NULL: not known).  _ask does both for all hosts, and takes them out of
+ * `new_nodes`.
  */
 const char *after_restore_joined_name(const struct after_restore *after, struct host_ref host);
 const struct tree *after_restore_joined_node(const char *name, const struct tree *live,
@@ -105,8 +106,8 @@ void after_restore_rights_end(const struct after_restore *after);
 
 /*
  * After a restore that succeeded: says what could not be compared and what is left to do.  It first
- * waits, half a minute at most, until API servers that are gone are no longer announced, and restarts
- * the kubelets of --restart-kubelets.  After a rollback there is nothing to wait for.
+ * waits, half a minute at most, until API servers that are gone are no longer announced, and
+ * restarts the kubelets of --restart-kubelets.  After a rollback there is nothing to wait for.
  */
 void after_restore_end(const struct plan_settings *settings, struct plan *plan,
 		       const struct discovery *discovery);

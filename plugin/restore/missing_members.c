@@ -274,7 +274,9 @@ int missing_member_check_down(const struct without_settings *without,
 	return check_down(without, discovery, &missing, &ignored, err);
 }
 
-/* Without a member list: checks the --without members at their address in --nodes or the metadata. */
+/*
+ * Without a member list: checks the --without members at their address in --nodes or the metadata.
+ */
 static int check_left_out_nodes(const struct without_settings *without,
 				const struct discovery *discovery, struct left_out *left_out,
 				struct err *err)
@@ -323,8 +325,8 @@ static void add_api_host(const struct discovery *d, struct host_ref host, struct
 }
 
 /*
- * etcd's list of members does not show an API server on a host of its own.  The metadata does, and its
- * lease in etcd.  One that runs on would serve what it remembers of the old data.
+ * etcd's list of members does not show an API server on a host of its own.  The metadata does, and
+ * its lease in etcd.  One that runs on would serve what it remembers of the old data.
  */
 static int check_other_apiservers(const struct without_settings *without, const struct discovery *d,
 				  const struct metadata *metadata, struct missing_list *all,

@@ -51,8 +51,8 @@ int missing_members_named(const struct without_settings *without, const struct d
 			  struct err *err);
 
 /*
- * The same checks as in missing_members_check(), for one node at that address, which has the ports of
- * the host `like`.  -1: as there.
+ * The same checks as in missing_members_check(), for one node at that address, which has the ports
+ * of the host `like`.  -1: as there.
  */
 int missing_member_check_down(const struct without_settings *without,
 			      const struct discovery *discovery, size_t like, const char *name,

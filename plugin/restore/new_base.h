@@ -1,6 +1,6 @@
 /*
- * new_base: the snapshot that ends a restore.  No older one is a base snapshot for the timeline that
- * begins now.
+ * new_base: the snapshot that ends a restore.  No older one is a base snapshot for the timeline
+ * that begins now.
  */
 #pragma once
 

@@ -223,7 +223,8 @@ static int front_ready(void *arg, uint64_t deadline, struct err *err)
 
 /*
  * At the end the address that users have is asked, too, if it is known: as a rule that of a load
- * balancer.  With --nodes it may be out of the user's reach, so it serves only to measure the outage.
+ * balancer.  With --nodes it may be out of the user's reach, so it serves only to measure the
+ * outage.
  */
 void plan_use_settings(const struct plan_settings *settings, struct plan *plan,
 		       struct discovery *discovery)

@@ -30,7 +30,8 @@ struct plan_settings {
 	bool ignores_origin, ignores_unlisted_members, ignores_version, ignores_encryption,
 		ignores_alarms, keep_alarms;
 	bool with_files; /* see with_files.h */
-	bool refuses_corrupt; /* without --ignore-check alarms; false: a CORRUPT alarm is only a warning */
+	/* without --ignore-check alarms; false: a CORRUPT alarm is only a warning */
+	bool refuses_corrupt;
 };
 
 struct plan {
@@ -51,11 +52,11 @@ struct plan {
 	const struct kube_settings *endpoint; /* of a kubeconfig for this cluster; NULL: none */
 	struct fleet *fleet; /* the discovery's, whose signals end the wait for `front` */
 	/*
-	 * What this type of run needs again if it is resumed, and must not take from a node.  It is kept
-	 * in the journal.  NULL: nothing, or the local machine has no journal of the run.
+	 * What this type of run needs again if it is resumed, and must not take from a node.  It is
+	 * kept in the journal.  NULL: nothing, or the local machine has no journal of the run.
 	 */
 	const struct tree *own;
-	/* Hosts that the plan relies on, although the run leaves them alone; NULL: there are none. */
+	/* Hosts that the plan relies on, although the run leaves them alone; may be NULL. */
 	const struct discovery *peers;
 	const struct premises *premises, *peer_premises; /* set by operation_run() */
 };
@@ -98,16 +99,16 @@ int plan_find_cluster(const struct discover_settings *settings, const struct met
 		      struct discovery *out, struct err *err);
 
 /*
- * -1 (UNSAFE): the metadata is of a cluster with another etcd CA, and --ignore-check origin is not given.
- * metadata NULL: 0.
+ * -1 (UNSAFE): the metadata is of a cluster with another etcd CA, and --ignore-check origin is not
+ * given.  metadata NULL: 0.
  */
 int plan_check_metadata(const struct plan_settings *settings, const struct metadata *metadata,
 			const struct cluster *now, struct err *err);
 
 /*
- * For a snapshot without a metadata file.  -1 (UNSAFE): its own objects are of another cluster than this
- * one, by the CA, the uid of kube-system and the names of the nodes, and --ignore-check origin is not
- * given.  ca: see certificate_fingerprints(); ca and uid may be NULL: not known.
+ * For a snapshot without a metadata file.  -1 (UNSAFE): its own objects are of another cluster than
+ * this one, by the CA, the uid of kube-system and the names of the nodes, and --ignore-check origin
+ * is not given.  ca: see certificate_fingerprints(); ca and uid may be NULL: not known.
  */
 int plan_check_objects(const struct plan_settings *settings, const struct side_effects *snapshot,
 		       const struct cluster *now, const char *ca, const char *uid, struct err *err);
@@ -129,7 +130,8 @@ int plan_without_snapshot(const struct plan_settings *settings, struct plan *pla
 
 /*
  * For a browse, which needs one node: finds the nodes that answer and have both manifests, warns of
- * the others, and completes the context.  -1 also when `node` (may be NULL) is left out, or all are.
+ * the others, and completes the context.  -1 also when `node` (may be NULL) is left out, or all
+ * are.
  */
 int plan_for_browse(const struct plan_settings *settings, const char *node, struct plan *plan,
 		    struct discovery *discovery, struct err *err);
@@ -156,7 +158,9 @@ struct earlier_bump {
 uint64_t plan_count_changes(uint64_t before, uint64_t now, const struct earlier_bump bumps[],
 			    size_t count);
 
-/* Sets plan->lost_changes to those between the snapshot and that revision.  It may ask the nodes. */
+/*
+ * Sets plan->lost_changes to those between the snapshot and that revision.  It may ask the nodes.
+ */
 void plan_count_lost_changes(struct plan *plan, const struct discovery *discovery, uint64_t now);
 
 /*
@@ -177,8 +181,9 @@ void plan_use_snapshot(const struct plan_settings *settings, struct plan *plan,
 		       struct discovery *discovery);
 
 /*
- * For a restore, after plan_use_snapshot: bumps the revisions above those of all data that is left on
- * the nodes, too.  Else a timeline that was rolled back would share its revisions with the new one.
+ * For a restore, after plan_use_snapshot: bumps the revisions above those of all data that is left
+ * on the nodes, too.  Else a timeline that was rolled back would share its revisions with the new
+ * one.
  */
 void plan_bump_past_old_data(struct plan *plan, const struct discovery *discovery);
 
@@ -230,9 +235,9 @@ bool plan_can_roll_back(const struct plan *plan);
 const char *plan_next(const struct plan *plan, enum play_outcome outcome, bool can_roll_back);
 
 /*
- * Finds the cluster, which must have NEED_NOTHING, and checks whether they are one cluster, which can take the snapshot; then
- * the plan's context is complete.  What fails is noted in *out.  -1: nothing could be checked (as
- * discover()).
+ * Finds the cluster, which must have NEED_NOTHING, and checks whether they are one cluster, which
+ * can take the snapshot; then the plan's context is complete.  What fails is noted in *out.  -1:
+ * nothing could be checked (as discover()).
  */
 int preflight_cluster(const struct plan_settings *settings, struct plan *plan,
 		      struct discovery *discovery, struct preflight *out, struct err *err);

@@ -96,7 +96,8 @@ static void check_origin(const struct plan_settings *settings, const struct plan
 }
 
 /*
- * Whether each member's etcd reads the snapshot's storage version; one that comes with --upload-etcd does.
+ * Whether each member's etcd reads the snapshot's storage version; one that comes with
+ * --upload-etcd does.
  */
 static void check_storage(const struct plan_settings *settings, struct discovery *discovery,
 			  const char *version, struct preflight *p)

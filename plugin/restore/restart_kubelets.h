@@ -15,7 +15,9 @@
  */
 int restart_kubelets_check(const char *named, const struct discovery *discovery, struct err *err);
 
-/* The same with any function, for the nodes of that flag.  One that fails does not stop the others. */
+/*
+ * The same with any function, for the nodes of that flag.  One that fails does not stop the others.
+ */
 int kubelets_call(const char *flag, const char *named, const struct discovery *discovery,
 		  node_fn *call, void *arg, struct err *err);
 

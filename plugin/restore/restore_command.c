@@ -50,7 +50,7 @@ static int finish_restore(struct operation_ctx *c, struct err *err)
 
 	(void)err;
 	discovery_release(c->view); /* Ctrl-C ends the program again */
-	/* Otherwise the store may be another cluster's, and this would become its latest snapshot. */
+	/* Otherwise the store may be another cluster's, whose latest snapshot this would be. */
 	if (!tree_get(ignored, "origin") && !tree_get(ignored, "signature"))
 		new_base_save(&c->opts->save, &c->opts->discover, c->plan);
 	return 0;

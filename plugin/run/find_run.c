@@ -214,10 +214,11 @@ void find_run_keep_hosts(struct discovery *discovery, struct earlier_run *earlie
 void find_run_show(const struct discovery *discovery, const struct earlier_run *earlier)
 {
 	const struct run_state *record = earlier->record;
+	const char *who = record->operator;
 
-	print_notice("Run %s: %s of cluster \"%s\", started %s by %s%s.", earlier->run, record->ctx.playbook,
-		     record->cluster ? record->cluster : "?", record->since ? record->since : "?",
-		     record->operator? record->operator: "?",
+	print_notice("Run %s: %s of cluster \"%s\", started %s by %s%s.", earlier->run,
+		     record->ctx.playbook, record->cluster ? record->cluster : "?",
+		     record->since ? record->since : "?", who ? who : "?",
 		     earlier->undoing ? "; its undo has started" : "");
 	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
 		const struct run_state *state = &earlier->states[i];

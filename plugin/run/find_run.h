@@ -6,9 +6,10 @@
 #include "plugin/run/operation.h"
 
 /*
- * Finds the cluster (by discovery->named_nodes, --nodes, the local machine's journal of the run, or the
- * API) and asks every node what it has of the run.  If the run is `alone`, only its host stays.  -1: as discover(); USAGE: `run` cannot be the
- * name of a run; UNSAFE: no node knows it, or the nodes contradict each other.
+ * Finds the cluster (by discovery->named_nodes, --nodes, the local machine's journal of the run, or
+ * the API) and asks every node what it has of the run.  If the run is `alone`, only its host stays.
+ * -1: as discover(); USAGE: `run` cannot be the name of a run; UNSAFE: no node knows it, or the
+ * nodes contradict each other.
  */
 int find_run(const struct plan_settings *settings, const char *run, struct plan *plan,
 	     struct discovery *discovery, struct earlier_run *out, struct err *err);

@@ -1,7 +1,7 @@
 /*
- * operation: the one way in which a command changes a cluster.  The command says how to plan, check,
- * show and apply its change.  operation_run() alone knows --dry-run, --yes and -o, asks the question,
- * locks the nodes, and makes sure that the plan still holds.
+ * operation: the one way in which a command changes a cluster.  The command says how to plan,
+ * check, show and apply its change.  operation_run() alone knows --dry-run, --yes and -o, asks the
+ * question, locks the nodes, and makes sure that the plan still holds.
  */
 #pragma once
 
@@ -42,8 +42,9 @@ struct operation {
 	bool is_routine;   /* without a terminal it needs no --yes */
 
 	/*
-	 * The rest is for playbooks, and is also called for a run that is resumed.  So it may rely only
-	 * on plan->ctx and plan->own.  `reopen` prepares such a run, before its members are planned.
+	 * The rest is for playbooks, and is also called for a run that is resumed.  So it may rely
+	 * only on plan->ctx and plan->own.  `reopen` prepares such a run, before its members are
+	 * planned.
 	 */
 	int (*reopen)(struct plan *plan, struct discovery *view, struct earlier_run *earlier,
 		      struct err *err);

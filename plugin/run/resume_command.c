@@ -136,8 +136,9 @@ static int undo_run(struct operation_ctx *c, const struct earlier_run *earlier, 
 }
 
 /*
- * The recovery point was only in the memory of the process that is gone, and no two replays give the
- * same bytes.  Nothing is replaced yet, so the run makes way for a new one, as its journal says.
+ * The recovery point was only in the memory of the process that is gone, and no two replays give
+ * the same bytes.  Nothing is replaced yet, so the run makes way for a new one, as its journal
+ * says.
  */
 static int restore_again(struct operation_ctx *c, const struct earlier_run *earlier,
 			 struct err *err)
@@ -271,7 +272,7 @@ static int unlock_beside_blank(struct operation_ctx *c, const char *run, struct 
 	return 0;
 }
 
-/* The process may have died after the last step, before it saved a snapshot or wrote the profile. */
+/* The process may have died after the last step, but before the snapshot or the profile. */
 static int finish_ended_run(struct operation_ctx *c, struct earlier_run *earlier, struct err *err)
 {
 	find_run_show(c->view, earlier);

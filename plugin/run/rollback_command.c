@@ -106,8 +106,7 @@ static int end_stopped_run(const struct options *opts, const char *run, struct e
 	if (stopped.record->ctx.join) {
 		err_set(err, ERR_UNSAFE,
 			"run %s has replaced a member: the cluster's data was not changed, so "
-			"there "
-			"is nothing to roll back",
+			"there is nothing to roll back",
 			run);
 		return err_hint(err, "to list the runs: kubectl etcd-backup runs");
 	}

@@ -6,7 +6,9 @@
 #include "plugin/run/report/report.h"
 
 enum { CHECKS_VALID_MS = 60 * 1000 };
-/* A load balancer lets an API server in after some good checks, and a quick run has ended by then. */
+/*
+ * A load balancer lets an API server in after some good checks, and a quick run has ended by then.
+ */
 enum { ENDPOINT_LAG_MS = 6 * 1000 };
 
 int run_playbook_read(struct plan *plan, const char *name, struct playbook *book, struct err *err)
@@ -409,7 +411,7 @@ int run_playbook(const struct run_settings *settings, struct plan *plan,
 	struct play_ctx *ctx = &plan->ctx;
 	struct playbook played = *book;
 
-	/* The quorum may have returned since the plan.  For a new run, check_premises() sees that. */
+	/* The quorum may have returned since the plan.  In a new run, the premises show that. */
 	if (how != RUN_PLAYBOOK)
 		ctx->cluster_down = ctx->cluster_down && discover_is_still_down(discovery);
 	if (ctx->cluster_down && read_book_when_down(plan, &played, err))

@@ -23,11 +23,15 @@ struct save_outcome {
 	uint64_t drilled;  /* the cluster's last drill, seconds since 1970; 0: unknown */
 	const char *error; /* why it failed; NULL: it did not */
 	bool is_drill;     /* a drill of `snapshot`; the sizes are not set */
-	/* of `archive`, seconds since 1970: how far the WAL is stored; when it had a gap.  0: unset */
+	/*
+	 * of `archive`, seconds since 1970: how far the WAL is stored; when it had a gap.  0: unset
+	 */
 	uint64_t wal_until, wal_gap;
 	bool is_archive, wal_is_healthy;
 	struct wal_state wal_state; /* as a save has found it in the store */
-	/* whether the store has the control plane's files for `snapshot`; CHOICE_DEFAULT: not known */
+	/*
+	 * whether the store has the control plane's files for `snapshot`; CHOICE_DEFAULT: not known
+	 */
 	enum choice has_files;
 };
 

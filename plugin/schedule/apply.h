@@ -23,11 +23,16 @@ int apply_check_others(struct kube *kube, const struct schedule *s, struct err *
 /* "cronjobs/etcd-backup", in the arena. */
 const char *apply_name(struct arena *arena, const struct tree *object);
 
-/* Sets *live to the cluster's version of the object, or to NULL if it has none.  -1: as kube_get(). */
+/*
+ * Sets *live to the cluster's version of the object, or to NULL if it has none.  -1: as kube_get().
+ */
 int apply_find(struct kube *kube, struct arena *arena, const struct tree *object,
 	       const struct tree **live, struct err *err);
 
-/* Returns the object as the API server has stored it, or would, in the arena.  NULL: as kube_send(). */
+/*
+ * Returns the object as the API server has stored it, or would, in the arena.  NULL: as
+ * kube_send().
+ */
 const struct tree *apply_object(struct kube *kube, struct arena *arena, const struct tree *object,
 				bool dry_run, struct err *err);
 

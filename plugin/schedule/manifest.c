@@ -138,8 +138,8 @@ static int add_args(struct filling *f, const char *cluster, const struct cluster
 }
 
 /*
- * The pods exchange a token of their ServiceAccount for keys.  A static key that is left in the Secret
- * would take precedence, so its variables are emptied.  role NULL: they use the Secret.
+ * The pods exchange a token of their ServiceAccount for keys.  A static key that is left in the
+ * Secret would take precedence, so its variables are emptied.  role NULL: they use the Secret.
  */
 static void add_s3_role(struct filling *f, const char *role)
 {
@@ -205,7 +205,10 @@ static const char *client_file(const struct apiserver *api, size_t which)
 	return argv(api->etcd_key, api->etcd_cert, api->etcd_ca)[which];
 }
 
-/* kubespray names these files after each node.  One pod's spec must fit all: it gets their directory. */
+/*
+ * kubespray names these files after each node.  One spec must fit all nodes, so the pod mounts
+ * their directory.
+ */
 static int add_client_file(struct filling *f, size_t which, struct err *err)
 {
 	const char *file = client_file(&f->apis[0], which);
@@ -225,8 +228,7 @@ static int add_client_file(struct filling *f, size_t which, struct err *err)
 	}
 	err_set(err, ERR_CONFIG,
 		"the API servers have different paths in --etcd-%sfile, and these share no "
-		"directory "
-		"without the cluster's CA",
+		"directory without the cluster's CA",
 		argv("key", "cert", "ca")[which]);
 	return err_hint(err, "use the same path on all control planes; or schedule --systemd");
 }
@@ -251,8 +253,8 @@ static const struct tree *read_needs(struct filling *f, const char *node, struct
 }
 
 /*
- * Mounts what pki_files_read() looks for.  A runtime makes a directory of a path that is missing, so a
- * file that only some hosts have is reached through its directory, or not at all.
+ * Mounts what pki_files_read() looks for.  A runtime makes a directory of a path that is missing,
+ * so a file that only some hosts have is reached through its directory, or not at all.
  */
 static int add_pki(struct filling *f, struct kube *kube, struct err *err)
 {
@@ -409,8 +411,8 @@ static int add_drill(struct filling *f, const char *cluster, const struct member
 }
 
 /*
- * The pod mounts the whole data directory, because a restore replaces the WAL's own directory.  It gets
- * nothing of --with-pki, so call this last.
+ * The pod mounts the whole data directory, because a restore replaces the WAL's own directory.  It
+ * gets nothing of --with-pki, so call this last.
  */
 static int write_archive(struct filling *f, const struct cluster *cluster, struct buf *out,
 			 struct err *err)

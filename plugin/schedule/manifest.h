@@ -31,9 +31,9 @@ struct schedule {
 };
 
 /*
- * Appends the YAML manifest to `out`, based on the pods of etcd and the API servers, and their nodes.
- * -1: USAGE (flags that `save` would reject), UNSAFE (no encryption key; for a drill, Kubernetes is
- * too old or etcd has no pods), KUBE, CONFIG (no mounts fit all nodes).
+ * Appends the YAML manifest to `out`, based on the pods of etcd and the API servers, and their
+ * nodes.  -1: USAGE (flags that `save` would reject), UNSAFE (no encryption key; for a drill,
+ * Kubernetes is too old or etcd has no pods), KUBE, CONFIG (no mounts fit all nodes).
  */
 int manifest_write(const struct discover_settings *settings, const struct schedule *schedule,
 		   struct kube *kube, struct buf *out, struct err *err);

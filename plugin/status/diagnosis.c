@@ -133,7 +133,9 @@ static bool find_run(struct rules *r)
 	return true;
 }
 
-/* During an election two members may name different leaders, but they still have the same voters. */
+/*
+ * During an election two members may name different leaders, but they still have the same voters.
+ */
 static bool claim_apart(const struct host_facts *a, const struct host_facts *b)
 {
 	return a->member == MEMBER_SERVES && b->member == MEMBER_SERVES &&
@@ -185,8 +187,8 @@ static bool find_files(struct rules *r)
 		offer(r, f, WORDS("repair", "files"), NULL,
 		      TEXT(r,
 			   "The files come back from %s, and what is there is kept beside them.  "
-			   "The "
-			   "pods that use them restart, which may interrupt the API.  No data is "
+			   "The pods that use them restart, which may interrupt the API.  No data "
+			   "is "
 			   "touched.",
 			   source));
 	else if (f)
@@ -377,7 +379,9 @@ static void offer_replace(struct rules *r, struct finding *f, const struct host_
 				h == host ? h->successor : TEXT(r, "%s=%s", h->name, h->address));
 }
 
-/* Somebody may have restored an old snapshot by hand, or forced a new cluster, on one node alone. */
+/*
+ * Somebody may have restored an old snapshot by hand, or forced a new cluster, on one node alone.
+ */
 static bool may_have_real_data(const struct rules *r, const struct host_facts *removed)
 {
 	EACH_HOST(h, r)

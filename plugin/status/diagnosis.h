@@ -1,6 +1,7 @@
 /*
- * diagnosis: from facts about a cluster to findings, each with its evidence and its remedy.  `status`
- * shows them, and `recover` carries them out.  It is a function of plain values, and does no I/O.
+ * diagnosis: from facts about a cluster to findings, each with its evidence and its remedy.
+ * `status` shows them, and `recover` carries them out.  It is a function of plain values, and does
+ * no I/O.
  */
 #pragma once
 
@@ -107,8 +108,8 @@ struct diagnosis {
 
 /*
  * Finds what is wrong, and the least destructive repair for it.  What is only the effect of another
- * finding is left out.  When in doubt it gives advice and no remedy, and it never offers to restore a
- * cluster whose quorum serves its data.  Strings of *out are in the arena, or those of *facts.
+ * finding is left out.  When in doubt it gives advice and no remedy, and it never offers to restore
+ * a cluster whose quorum serves its data.  Strings of *out are in the arena, or those of *facts.
  */
 void diagnose(const struct facts *facts, struct arena *arena, struct diagnosis *out);
 

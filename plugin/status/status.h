@@ -20,7 +20,10 @@ struct node_status {
 	struct play_node checked; /* the checks of a restore, and certificate_end */
 	bool has_api_role;        /* it is a control plane, whether it has the manifest or not */
 	struct err api_err;       /* why its API server is not ready */
-	/* The first entry of its WAL, and the index at which its oldest file begins.  Only with a store. */
+	/*
+	 * The first entry of its WAL, and the index at which its oldest file begins.  Only with a
+	 * store.
+	 */
 	uint64_t wal_first, wal_purged;
 	struct lock lock;
 	struct err lock_err;         /* why it could not be read */
@@ -123,8 +126,8 @@ struct status_look {
 
 /*
  * Looks at the cluster and the store, changes nothing, and fills out->status up to its diagnosis.
- * *out must be zeroed, but for the limits in out->status.  Always release it.  -1: as discover(), if no
- * host could be read and none is blank; as store_options_open().  In status_look.c.
+ * *out must be zeroed, but for the limits in out->status.  Always release it.  -1: as discover(),
+ * if no host could be read and none is blank; as store_options_open().  In status_look.c.
  */
 int status_look(const struct status_settings *settings, struct status_look *out, struct err *err);
 bool status_has_ready_apiserver(const struct status *status);
@@ -146,8 +149,8 @@ void status_find_rebuild(struct arena *arena, const struct metadata *own,
 			 const struct catalog *catalog, struct backup_status *out);
 
 /*
- * Finds the span that the snapshots and the nodes' WAL can restore without an archive.  Call it after
- * status_ask() and status_find_backup().
+ * Finds the span that the snapshots and the nodes' WAL can restore without an archive.  Call it
+ * after status_ask() and status_find_backup().
  */
 void status_find_span(struct status *status, const struct catalog *catalog);
 

@@ -488,7 +488,9 @@ void status_alarm_findings(struct status *s)
 	const struct diagnosis *found = &s->diagnosis;
 
 	for (const struct finding *f = found->findings; f < found->findings + found->count; f++)
-		/* a run that is going on, such as a nightly drill, is nothing to wake anybody for */
+		/*
+		 * a run that is going on, such as a nightly drill, is nothing to wake anybody for
+		 */
 		if (f->kind == FINDING_DELETED || f->kind == FINDING_FILES ||
 		    f->kind == FINDING_ENDPOINT || (f->kind != FINDING_RUN && !s->alarm_count))
 			alarm_add(s, "%s%s%s", f->problem, f->evidence[0] ? ": " : "",

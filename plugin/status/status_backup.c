@@ -75,8 +75,8 @@ void status_find_backup(const struct metadata *own, bool emptied, const struct c
 
 /*
  * The first entry from which the nodes have the whole WAL; 0: none was read.  A member that joined
- * later lacks early entries that the others have.  One that was down for long has old files with a gap
- * after them, so only what no member has purged counts.
+ * later lacks early entries that the others have.  One that was down for long has old files with a
+ * gap after them, so only what no member has purged counts.
  */
 static uint64_t wal_start(const struct status *s)
 {

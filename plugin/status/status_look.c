@@ -123,7 +123,10 @@ static int read_store(const struct status_settings *settings, struct discovery *
 	return 0;
 }
 
-/* Asks for what the discovery needs, with the user's kubeconfig.  One that cannot be read is no fault. */
+/*
+ * Asks for what the discovery needs, with the user's kubeconfig.  One that cannot be read is no
+ * fault.
+ */
 static int ask_endpoint(const struct kube_settings *settings, uint64_t patience_ms, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
@@ -153,9 +156,9 @@ static bool has_failed_member(const struct discovery *d)
 }
 
 /*
- * An API server hangs without its member, and waiting for it would take longer than all the rest.  So if
- * the API hesitates or fails, the profile's nodes are asked first: a load balancer may lead the next
- * request to a server that hangs.  False: they have not shown the cause.
+ * An API server hangs without its member, and waiting for it would take longer than all the rest.
+ * So if the API hesitates or fails, the profile's nodes are asked first: a load balancer may lead
+ * the next request to a server that hangs.  False: they have not shown the cause.
  */
 static bool find_cause_of_hang(const struct discover_settings *settings, struct arena *arena,
 			       struct discovery *d)
@@ -212,7 +215,10 @@ static int read_with_quorum(struct node *node, void *arg, struct err *err)
 	return client ? etcd_linearizable_revision(client, deadline, &revision, err) : -1;
 }
 
-/* A member names its leader for a second or two after the quorum is lost.  So a minority must prove it. */
+/*
+ * A member still names its leader for a second or two after the quorum is lost.  So a minority must
+ * prove the quorum by a read.
+ */
 static void confirm_leader(struct discovery *d)
 {
 	size_t count = 0, last = 0;
@@ -236,8 +242,8 @@ bool status_has_ready_apiserver(const struct status *s)
 }
 
 /*
- * A user who is denied may never have had more rights.  It is an administrator if it is in kubeadm's
- * group, or may not even ask that: every user may, as long as the default bindings exist.
+ * A user who is denied may never have had more rights.  It is an administrator if it is in
+ * kubeadm's group, or may not even ask that: every user may, as long as the default bindings exist.
  */
 static bool may_be_administrator(const struct kube_settings *settings)
 {
@@ -263,7 +269,9 @@ static bool may_be_administrator(const struct kube_settings *settings)
 	return err.cause == CAUSE_DENIED;
 }
 
-/* With --nodes the endpoint may be out of the user's reach on purpose.  Then only a denial counts. */
+/*
+ * With --nodes the endpoint may be out of the user's reach on purpose.  Then only a denial counts.
+ */
 static void look_at_endpoint(const struct discover_settings *settings, struct status_look *look)
 {
 	struct status *s = &look->status;

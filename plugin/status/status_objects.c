@@ -1,6 +1,6 @@
 /*
- * status_objects: whether etcd still has the objects without which a kubeadm cluster fails, and what
- * fills it if it is full.  It asks etcd, because the API may refuse us for that very reason.
+ * status_objects: whether etcd still has the objects without which a kubeadm cluster fails, and
+ * what fills it if it is full.  It asks etcd, because the API may refuse us for that very reason.
  */
 #include "cluster/member_state.h"
 #include "cluster/space_usage.h"

@@ -1,6 +1,6 @@
 /*
- * status_rebuild: whether the store alone could rebuild the cluster.  It goes by the metadata files, so it
- * needs no secret key.
+ * status_rebuild: whether the store alone could rebuild the cluster.  It goes by the metadata
+ * files, so it needs no secret key.
  */
 #include "cluster/fingerprints.h"
 #include "kube/key_names.h"

@@ -58,7 +58,9 @@ int undelete_check_etcd(struct undelete *u, struct err *err)
 	return refused ? undelete_classify(u, err) : 0;
 }
 
-/* --- after: one list for each resource; a request for each object would take longer than all else */
+/*
+ * --- after: one list for each resource; a request for each object would take longer than all else
+ */
 
 static int compare_ids(const void *left, const void *right)
 {
@@ -198,7 +200,9 @@ static int check_group(struct undelete *u, struct group *group, struct err *err)
 	return 0;
 }
 
-/* The deletion of a namespace or CRD may have taken one more object just before it was cancelled. */
+/*
+ * The deletion of a namespace or CRD may have taken one more object just before it was cancelled.
+ */
 static bool is_checked(const struct undelete *u, const struct item *item)
 {
 	const bool spared = item->chosen && item->verdict == VERDICT_THERE &&

@@ -165,7 +165,7 @@ static void request_release(const struct items *items, const struct item *secret
 	}
 }
 
-/* Its owners cannot be read.  But it went in the same incident, beside something that may own it. */
+/* The item's owners cannot be read, but it was deleted together with an object that may own it. */
 static bool may_be_dependent(const struct items *items, const struct item *item)
 {
 	for (size_t i = 0; item_is_opaque(item) && item->same_incident && i < items->count; i++) {

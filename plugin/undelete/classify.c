@@ -519,12 +519,11 @@ static void classify_webhooks(const struct items *items, const struct cluster_st
 				? webhook_blocked_service(state->objects[i], items, state)
 				: NULL;
 		if (service)
-			service->blocked_by =
-				arena_printf(state->arena,
-					     "the webhook %s will block its own pods behind this "
-					     "Service: set its "
-					     "failurePolicy to Ignore until they are ready",
-					     key + strlen(state->prefix) + 1);
+			service->blocked_by = arena_printf(
+				state->arena,
+				"the webhook %s will block its own pods behind this Service: set "
+				"its failurePolicy to Ignore until they are ready",
+				key + strlen(state->prefix) + 1);
 	}
 }
 

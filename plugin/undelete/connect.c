@@ -1,6 +1,6 @@
 /*
- * The API is asked as the administrator of a node, not with the user's kubeconfig: that may lack the
- * rights to read everything, and with --nodes it may be of another cluster.
+ * The API is asked as the administrator of a node, not with the user's kubeconfig: that may lack
+ * the rights to read everything, and with --nodes it may be of another cluster.
  */
 #include "plugin/undelete/undelete.h"
 
@@ -71,7 +71,9 @@ static int try_member(struct undelete *u, size_t host, const struct member *memb
 		       : 0;
 }
 
-/* With etcd's own auth the member's certificate may be nobody's, but the API server's has rights. */
+/*
+ * With etcd's own auth the member's certificate may be nobody's, but the API server's has rights.
+ */
 static int try_as_apiserver(struct undelete *u, const struct member *member, struct err *err)
 {
 	for (size_t i = 0; i < cluster_host_count(&u->found.cluster); i++) {

@@ -51,7 +51,9 @@ static bool is_routine(const struct change *root)
 	return root->owned || text_among(root->resource, " ipaddresses volumeattachments ");
 }
 
-/* Sets u->deletions to `changes`, followed by `later`, which are those of the timelines after it. */
+/*
+ * Sets u->deletions to `changes`, followed by `later`, which are those of the timelines after it.
+ */
 static void keep_deletions(const struct deletions *d, const struct changes *changes,
 			   struct deletion_list later)
 {
@@ -186,7 +188,9 @@ bool deletions_pick_newest(const struct undelete *u, struct target *target)
 	return false;
 }
 
-/* Whether it is a root in that namespace (NULL: anywhere), or went with a root that is elsewhere. */
+/*
+ * Whether it is a root in that namespace (NULL: anywhere), or went with a root that is elsewhere.
+ */
 static bool stands_for_itself(const struct deletion *one, const char *namespace_)
 {
 	if (!namespace_)

@@ -1,6 +1,6 @@
 /*
- * deletions: what was deleted, and at which revision that began: from etcd's own history, or from its
- * WAL.  Times are seconds since 1970, by the Leases that the control plane renews.
+ * deletions: what was deleted, and at which revision that began: from etcd's own history, or from
+ * its WAL.  Times are seconds since 1970, by the Leases that the control plane renews.
  */
 #pragma once
 

@@ -172,8 +172,8 @@ static int compare_began(const void *left, const void *right)
 }
 
 /*
- * A prune of 200 objects should not need 200 replays.  An object that has not changed since the first
- * of them went shares that point in time.
+ * A prune of 200 objects should not need 200 replays.  An object that has not changed since the
+ * first of them went shares that point in time.
  */
 static bool shares_revision(const struct target *first, const struct target *next)
 {
@@ -241,7 +241,10 @@ static struct etcd_record *find_now(struct undelete *u, const struct target *tar
 	return found;
 }
 
-/* Sets target->leaving.  If the history does not have that deletion, the object's last write must do. */
+/*
+ * Sets target->leaving.  If the history does not have that deletion, the object's last write must
+ * do.
+ */
 static int look_if_leaving(struct undelete *u, struct target *target, struct err *err)
 {
 	struct etcd_record *now = find_now(u, target);
@@ -405,7 +408,10 @@ static int find_incident(struct finder *f, struct err *err)
 	return take_deletions(f, err);
 }
 
-/* The marked Secret may have gone with its namespace since.  An uninstall before `item` went is no accident. */
+/*
+ * The marked Secret may have gone with its namespace since.  An uninstall before `item` went is no
+ * accident.
+ */
 static void pick_marked_secret(const struct undelete *u, const struct item *item,
 			       struct target *out)
 {

@@ -1,6 +1,7 @@
 /*
- * A volume with the reclaim policy Delete is erased seconds after its PVC is gone, and that cannot be
- * undone.  With the policy Retain nothing is erased, however long the user takes to read the plan.
+ * A volume with the reclaim policy Delete is erased seconds after its PVC is gone, and that cannot
+ * be undone.  With the policy Retain nothing is erased, however long the user takes to read the
+ * plan.
  */
 #include "plugin/undelete/undelete.h"
 

@@ -1,6 +1,6 @@
 /*
- * `helm uninstall`, a prune by Flux, or `kubectl delete -f` delete objects that do not own each other.
- * Only time ties them together.
+ * `helm uninstall`, a prune by Flux, or `kubectl delete -f` delete objects that do not own each
+ * other.  Only time ties them together.
  */
 #include "plugin/undelete/plan.h"
 

@@ -55,7 +55,9 @@ static void note_decrypted(void *arg, const struct tree *object)
 			directory->objects[i] = object;
 }
 
-/* The API server lists any revision that etcd still has, and it has the keys, also those of a KMS. */
+/*
+ * The API server lists any revision that etcd still has, and it has the keys, also those of a KMS.
+ */
 static int decrypt_directory(struct undelete *u, struct directory *directory, uint64_t revision,
 			     struct arena *arena, struct err *err)
 {

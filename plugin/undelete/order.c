@@ -1,6 +1,6 @@
 /*
- * Operators react within milliseconds, and create what they miss: cert-manager makes a new key for a
- * Certificate whose Secret is not there yet.  So what others depend on comes first.
+ * Operators react within milliseconds, and create what they miss: cert-manager makes a new key for
+ * a Certificate whose Secret is not there yet.  So what others depend on comes first.
  */
 #include "plugin/undelete/plan.h"
 

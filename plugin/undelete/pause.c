@@ -1,10 +1,11 @@
 /*
- * The garbage collector remembers missing owners by uid, and deletes their dependents without asking
- * again (absentOwnerCache in pkg/controller/garbagecollector).  So the controller-manager that has seen
- * the deletion must end before the first put.  The others have not run any controller yet.
+ * The garbage collector remembers missing owners by uid, and deletes their dependents without
+ * asking again (absentOwnerCache in pkg/controller/garbagecollector).  So the controller-manager
+ * that has seen the deletion must end before the first put.  The others have not run any controller
+ * yet.
  *
- * None of them may lead before the last put, either: a Deployment that is there before its ReplicaSet
- * gets a new one.  So we hold their Lease meanwhile.
+ * None of them may lead before the last put, either: a Deployment that is there before its
+ * ReplicaSet gets a new one.  So we hold their Lease meanwhile.
  */
 #include "plugin/undelete/undelete.h"
 
@@ -82,8 +83,8 @@ static int take_lease(struct undelete *u, struct pause *pause, const char **form
 }
 
 /*
- * A holder is called HOSTNAME_UUID.  Without one, each may be at work.  kubelet would count the end as
- * a crash, and back off for up to five minutes; but with another annotation it is a new pod.
+ * A holder is called HOSTNAME_UUID.  Without one, each may be at work.  kubelet would count the end
+ * as a crash, and back off for up to five minutes; but with another annotation it is a new pod.
  */
 static int end_leader(const struct undelete *u, struct node *node, const char *holder, bool *ended,
 		      struct err *err)

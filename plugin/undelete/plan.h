@@ -17,7 +17,9 @@
 
 /* --- names.c */
 
-/* What a key says.  `group` is "" for most built-in resources, `namespace_` if it is cluster-wide. */
+/*
+ * What a key says.  `group` is "" for most built-in resources, `namespace_` if it is cluster-wide.
+ */
 struct object_id {
 	const char *resource, *group, *namespace_, *name;
 };
@@ -100,14 +102,17 @@ struct deletion_list {
 /*
  * Sets each `incident`.  An incident is a burst of deletions: it ends when nothing is deleted for
  * INCIDENT_GAP_S.  What is routine, or only taken along, neither begins nor prolongs one.
- * Nodes have incidents of their own: `repair node` and autoscalers delete them when the machine is gone.
+ * Nodes have incidents of their own: `repair node` and autoscalers delete them when the machine is
+ * gone.
  */
 void incidents_assign(const struct deletion_list *deletions);
 
 /* The incident of the deletion that began at that revision; 0: there is none. */
 uint64_t incident_at(const struct deletion_list *deletions, uint64_t revision);
 
-/* "release/shop, namespaces/shop, services/web and 4 more": at most `most` names, big things first. */
+/*
+ * "release/shop, namespaces/shop, services/web and 4 more": at most `most` names, big things first.
+ */
 const char *incident_text(struct arena *arena, const struct deletion *const roots[], size_t count,
 			  size_t most);
 
@@ -239,7 +244,9 @@ const struct tree *state_object(const struct cluster_state *state, const char *k
 /* Sets needed[i] if the verdicts depend on the value of state->keys->list[i]. */
 void items_mark_needed(const struct items *items, const struct cluster_state *state, bool needed[]);
 
-/* The path of its resource in the version that it is stored in, if that may not be served; or NULL. */
+/*
+ * The path of its resource in the version that it is stored in, if that may not be served; or NULL.
+ */
 const char *item_version_path(const struct item *item, const struct cluster_state *state);
 
 /* Gives each item its verdict.  One that we have written keeps it. */
@@ -257,8 +264,8 @@ const char *item_shortfall(const struct item *item);
 /* --- webhook.c */
 
 /*
- * The Service of a webhook of this configuration that would refuse the very pods that serve it, while
- * those have yet to be created.  NULL: there is none.
+ * The Service of a webhook of this configuration that would refuse the very pods that serve it,
+ * while those have yet to be created.  NULL: there is none.
  */
 struct item *webhook_blocked_service(const struct tree *configuration, const struct items *items,
 				     const struct cluster_state *state);

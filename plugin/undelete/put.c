@@ -1,6 +1,6 @@
 /*
- * No journal is needed: a key is put only if nobody has recreated it, so the next run finds what is left to
- * do.
+ * No journal is needed: a key is put only if nobody has recreated it, so the next run finds what is
+ * left to do.
  */
 #include "plugin/undelete/undelete.h"
 

@@ -23,8 +23,9 @@ enum revert_method {
 	REVERT_NOTHING, /* it has that content already */
 	REVERT_UPDATE,  /* an update through the API */
 	/*
-	 * The same, but the old version is encrypted, and etcd has forgotten it.  Only an API server can
-	 * decrypt it, and only under its own key.  So it is put there, and at once replaced again.
+	 * The same, but the old version is encrypted, and etcd has forgotten it.  Only an API
+	 * server can decrypt it, and only under its own key.  So it is put there, and at once
+	 * replaced again.
 	 */
 	REVERT_DECRYPT,
 	REVERT_OVERWRITE, /* the API cannot read the object, so its old bytes go into etcd */
@@ -48,7 +49,8 @@ struct reversion {
 
 /*
  * Fills *out but for `method`: with the version of --at, or else the last one of another content.
- * -1: KUBE (CAUSE_MISSING: the object is gone, or no source has an earlier version), as undelete_find().
+ * -1: KUBE (CAUSE_MISSING: the object is gone, or no source has an earlier version), as
+ * undelete_find().
  */
 int revert_find(struct undelete *u, const struct selector *selector, struct reversion *out,
 		struct err *err);
@@ -62,8 +64,8 @@ bool revert_changes_volume(const struct reversion *r, const struct tree *before)
 int revert_decide(struct arena *arena, struct reversion *r, struct err *err);
 
 /*
- * The body of the update: the content of r->before, with the identity and status of `now`.  An owner is
- * never put back, and a recreated object keeps what was assigned to it.
+ * The body of the update: the content of r->before, with the identity and status of `now`.  An
+ * owner is never put back, and a recreated object keeps what was assigned to it.
  */
 struct tree *revert_merge(struct arena *arena, const struct reversion *r, const struct tree *now);
 
@@ -82,8 +84,8 @@ struct revert_io {
 };
 
 /*
- * Carries out r->method, and checks that the API shows the result; a change of the status alone is no
- * hindrance.  REVERT_DECRYPT sets r->before.object.  -1: UNSAFE (the object has changed since the
- * plan), ALARM (it was written, but is not as it was), or the error of a request.
+ * Carries out r->method, and checks that the API shows the result; a change of the status alone is
+ * no hindrance.  REVERT_DECRYPT sets r->before.object.  -1: UNSAFE (the object has changed since
+ * the plan), ALARM (it was written, but is not as it was), or the error of a request.
  */
 int revert_write(const struct revert_io *io, struct reversion *r, struct err *err);

@@ -1,6 +1,6 @@
 /*
- * An object's last change is the newest write after which its content differs: controllers write its
- * status all the time.  So this goes back from version to version, in the sources of undelete.
+ * An object's last change is the newest write after which its content differs: controllers write
+ * its status all the time.  So this goes back from version to version, in the sources of undelete.
  */
 #include "kube/object_diff.h"
 #include "plugin/history/history.h"
@@ -13,7 +13,8 @@ enum { REPLAYS_MAX = 5 };
 struct earlier {
 	struct etcd_record record;
 	uint64_t until; /* the last revision that has it */
-	bool matters; /* its deletion had not begun, and the next write changed more than a status */
+	/* its deletion had not begun, and the next write changed more than a status */
+	bool matters;
 	struct earlier *older;
 };
 
@@ -112,7 +113,9 @@ static int decode_in_etcd(struct search *s, struct err *err)
 	return before->object ? 0 : -1;
 }
 
-/* The old version sets the API version of the update.  One that is not served leaves it undecoded. */
+/*
+ * The old version sets the API version of the update.  One that is not served leaves it undecoded.
+ */
 static int decode_stored(struct reversion *r, struct err *err)
 {
 	r->before.object = object_api_decode(&r->api, record_value(&r->before.record), err);
@@ -218,7 +221,10 @@ static int search_etcd(struct search *s, struct err *err)
 	return 0;
 }
 
-/* The revision to try after `version`.  The WAL, if it is whole, tells which writes were of a status. */
+/*
+ * The revision to try after `version`.  The WAL, if it is whole, tells which writes were of a
+ * status.
+ */
 static uint64_t revision_before(const struct history *wal, const struct etcd_record *version)
 {
 	uint64_t revision = version->modified;

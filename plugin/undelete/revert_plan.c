@@ -11,7 +11,10 @@ static void take_fields(struct arena *arena, struct tree *into, const struct tre
 			tree_set_shared(arena, into, at->key, at);
 }
 
-/* An owner that was taken off may be gone by now, and the garbage collector would delete the object. */
+/*
+ * An owner that was taken off may be gone by now, and the garbage collector would delete the
+ * object.
+ */
 static const struct tree *owners_in_both(struct arena *arena, const struct tree *before,
 					 const struct tree *now)
 {

@@ -1,6 +1,6 @@
 /*
- * Each write is conditional, and its answer may be lost.  So after a failure we look at what is there:
- * the result, what we expected (then we try again), or somebody else's change.
+ * Each write is conditional, and its answer may be lost.  So after a failure we look at what is
+ * there: the result, what we expected (then we try again), or somebody else's change.
  */
 #include "plugin/undelete/revert.h"
 
@@ -65,7 +65,9 @@ static int update(const struct revert_io *io, const struct reversion *r, struct 
 
 /* --- in etcd */
 
-/* Puts the bytes of `record` if its key was last written at *revision, which is then set to ours. */
+/*
+ * Puts the bytes of `record` if its key was last written at *revision, which is then set to ours.
+ */
 static int swap(const struct revert_io *io, const struct reversion *r,
 		const struct etcd_record *record, uint64_t *revision, struct err *err)
 {

@@ -78,7 +78,9 @@ static bool has_changed(const struct undelete *u, const struct etcd_record *befo
 	return !now || now->modified != before->modified;
 }
 
-/* The candidate that the target stands for.  Of a release's Secrets that is the one written last. */
+/*
+ * The candidate that the target stands for.  Of a release's Secrets that is the one written last.
+ */
 static const struct candidate *find_root(const struct target *target, const struct candidate all[],
 					 size_t count)
 {
@@ -158,7 +160,9 @@ static int read_items(struct undelete *u, const struct source *source, const str
 	return 0;
 }
 
-/* The item, its namespace or its CRD, if the deletion of that had begun in this source; else NULL. */
+/*
+ * The item, its namespace or its CRD, if the deletion of that had begun in this source; else NULL.
+ */
 static const struct item *find_leaving(const struct item *item)
 {
 	const struct item *all[] = { item->namespace_, item->crd, item };
@@ -169,7 +173,9 @@ static const struct item *find_leaving(const struct item *item)
 	return NULL;
 }
 
-/* An opaque namespace does not show its deletionTimestamp: by the time its key goes, it is empty. */
+/*
+ * An opaque namespace does not show its deletionTimestamp: by the time its key goes, it is empty.
+ */
 static bool may_be_emptied(const struct source *source, const struct item *item)
 {
 	const struct item *all[] = { item->namespace_, item->crd, item };

@@ -140,9 +140,9 @@ struct object_list {
 int undelete_list_objects(struct undelete *u, const struct object_list *list, struct err *err);
 
 /*
- * Sets objects[i] from the value of records[i]; the records are sorted by key.  For encrypted values it
- * asks the API server for that revision (0: it cannot have it), and leaves NULL if that fails.
- * -1: CANCELLED.
+ * Sets objects[i] from the value of records[i]; the records are sorted by key.  For encrypted
+ * values it asks the API server for that revision (0: it cannot have it), and leaves NULL if that
+ * fails.  -1: CANCELLED.
  */
 int undelete_decode(struct undelete *u, struct etcd_record *const records[], size_t count,
 		    uint64_t revision, struct arena *arena, const struct tree *objects[],
@@ -168,8 +168,8 @@ int undelete_wait_for_pods(struct undelete *u, struct err *err);
 void first_aid_give(struct undelete *u);
 
 /*
- * Gives those volumes the policy Delete again, but never one that is not bound: that would erase it.
- * Sets the `error` of a PVC whose volume is gone.
+ * Gives those volumes the policy Delete again, but never one that is not bound: that would erase
+ * it.  Sets the `error` of a PVC whose volume is gone.
  */
 enum first_aid_end { FIRST_AID_DONE, FIRST_AID_DECLINED, FIRST_AID_FAILED };
 void first_aid_end(struct undelete *u, enum first_aid_end how);
@@ -202,8 +202,9 @@ int undelete_report_shortfalls(const struct undelete *u, struct err *err);
 int undelete_is_unfinished(struct undelete *u, bool *left, struct err *err);
 
 /*
- * Carries out the plan, and checks the result.  It needs the locks.  -1: ALARM (an object is missing at
- * the end, or no controller-manager leads), or what has stopped it; it may be called again.
+ * Carries out the plan, and checks the result.  It needs the locks.  -1: ALARM (an object is
+ * missing at the end, or no controller-manager leads), or what has stopped it; it may be called
+ * again.
  */
 int undelete_put(struct undelete *u, struct err *err);
 
@@ -215,7 +216,9 @@ struct pause {
 	uint64_t renewed;    /* now_ms() */
 };
 
-/* Restarts the controller-manager that leads, and keeps the others from leading.  -1: KUBE, REMOTE. */
+/*
+ * Restarts the controller-manager that leads, and keeps the others from leading.  -1: KUBE, REMOTE.
+ */
 int pause_begin(struct undelete *u, struct pause *pause, struct err *err);
 /* Call it every few seconds: without that the pause ends by itself after half a minute. */
 int pause_renew(struct undelete *u, struct pause *pause, struct err *err);
@@ -225,12 +228,15 @@ int pause_wait_leader(struct undelete *u, const struct pause *pause, struct err 
 
 /* --- check.c */
 
-/* Whether the API server's answer proves that its keys do not fit a value.  HTTP 500 alone does not. */
+/*
+ * Whether the API server's answer proves that its keys do not fit a value.  HTTP 500 alone does
+ * not.
+ */
 bool api_cannot_decrypt(long status, const char *body);
 
 /*
- * After undelete_classify(); leaves out what is too large for etcd.  -1: UNSAFE (the database would pass
- * its quota), ETCD (etcd would refuse all writes).
+ * After undelete_classify(); leaves out what is too large for etcd.  -1: UNSAFE (the database would
+ * pass its quota), ETCD (etcd would refuse all writes).
  */
 int undelete_check_etcd(struct undelete *u, struct err *err);
 

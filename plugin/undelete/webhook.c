@@ -1,6 +1,6 @@
 /*
- * A webhook that fails closed refuses all pods while it has no backend, and so also its own backend.
- * An installer gets round that by the order of its steps.
+ * A webhook that fails closed refuses all pods while it has no backend, and so also its own
+ * backend.  An installer gets round that by the order of its steps.
  */
 #include "plugin/undelete/plan.h"
 

@@ -1,6 +1,6 @@
 /*
- * test_store_azure: the driver of azure:// against Azurite.  e2e/store-azure.bats gives SAS URLs in the
- * variables T_...  What the driver shares with that of S3 is tested there, under more faults.
+ * test_store_azure: the driver of azure:// against Azurite.  e2e/store-azure.bats gives SAS URLs in
+ * the variables T_...  What the driver shares with that of S3 is tested there, under more faults.
  */
 #include "store/test/store_checks.h"
 

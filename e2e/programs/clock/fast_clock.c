@@ -2,9 +2,9 @@
  * For LD_PRELOAD: lets days pass in minutes.  lib/fast-clock.bash has the commands.
  *
  * The program's own calls see a clock that is off by the milliseconds in $FAST_CLOCK/offset.  Its
- * libraries see the real one, or no certificate would be valid.  With $FAST_CLOCK_STEPS, a byte in the
- * pipe "step" ends archive's pause between two looks, and a byte in "done" says that it has looked.
- * With $KILL_AT_SYNC, that call of fsync() is the program's last.
+ * libraries see the real one, or no certificate would be valid.  With $FAST_CLOCK_STEPS, a byte in
+ * the pipe "step" ends archive's pause between two looks, and a byte in "done" says that it has
+ * looked.  With $KILL_AT_SYNC, that call of fsync() is the program's last.
  */
 #include <dlfcn.h>
 #include <fcntl.h>

@@ -1,5 +1,6 @@
 /*
- * found: discover() for tests of commands: the members are those of a lab, asked as the plugin does.
+ * found: discover() for tests of commands: the members are those of a lab, asked as the plugin
+ * does.
  */
 #pragma once
 

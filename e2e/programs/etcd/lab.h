@@ -26,7 +26,10 @@ struct lab {
 	size_t count;
 };
 
-/* From the environment: ETCD_BIN, the directory of etcd's programs, and ETCD_WORK, a directory to work in. */
+/*
+ * From the environment: ETCD_BIN, the directory of etcd's programs, and ETCD_WORK, a directory to
+ * work in.
+ */
 void lab_init(struct lab *lab);
 void lab_release(struct lab *lab); /* kills what still runs */
 

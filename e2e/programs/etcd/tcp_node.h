@@ -1,5 +1,6 @@
 /*
- * tcp_node: a node that is the local machine: commands run here, and its tunnel is a plain TCP connection.
+ * tcp_node: a node that is the local machine: commands run here, and its tunnel is a plain TCP
+ * connection.
  */
 #pragma once
 

@@ -105,8 +105,8 @@ static void raise_no_space(const struct etcd *etcd)
 }
 
 /*
- * What wins less than 100 MiB is left alone, unless etcd is full.  The leader is the last, and leads
- * no more.
+ * What wins less than 100 MiB is left alone, unless etcd is full.  The leader is the last, and
+ * leads no more.
  */
 static void test_three(void)
 {

@@ -1,6 +1,7 @@
 /*
- * test_cmd_save: `save` against three members of a real etcd; only the way to find them is ours.  Whatever goes wrong,
- * no file is left, and none that is there is touched.  Started by e2e/etcd.bats.
+ * test_cmd_save: `save` against three members of a real etcd; only the way to find them is ours.
+ * Whatever goes wrong, no file is left, and none that is there is touched.  Started by
+ * e2e/etcd.bats.
  */
 #include "base/mem.h"
 #include "base/test/check.h"

@@ -1,7 +1,7 @@
 /*
- * test_etcd_db: what we read out of a database against what real etcd says of it: `snapshot status` (hash, revision,
- * keys, size) and the member's own HashKV at several revisions; fresh, filled, compacted, deleted, defragmented.
- * Started by e2e/etcd.bats.
+ * test_etcd_db: what we read out of a database against what real etcd says of it: `snapshot status`
+ * (hash, revision, keys, size) and the member's own HashKV at several revisions; fresh, filled,
+ * compacted, deleted, defragmented.  Started by e2e/etcd.bats.
  */
 #include "base/json.h"
 #include "base/mem.h"
@@ -93,7 +93,10 @@ static int same_hashkv(struct etcd_db *db, uint64_t revision)
 			continue;
 		}
 		CHECK_INT(etcd_db_hashkv(db, at, &ours, &err), 0);
-		/* 3.5.6 and later remember the hash of a compaction, made over what was there before */
+		/*
+		 * 3.5.6 and later remember the hash of a compaction, made over what was there
+		 * before
+		 */
 		if (at == db->compact_revision && theirs.compact_revision < at)
 			continue;
 		CHECK_INT(ours.hash, theirs.hash);
@@ -249,8 +252,8 @@ static void open_db(const char *path, size_t cut, struct bolt_map *map, struct e
 }
 
 /*
- * What we leave of `from` is what etcd itself has left in `compacted`, which was taken after a compaction at the newest revision.  etcd's tools read
- * it, too.
+ * What we leave of `from` is what etcd itself has left in `compacted`, which was taken after a
+ * compaction at the newest revision.  etcd's tools read it, too.
  */
 static void same_present(const char *from, const char *compacted)
 {

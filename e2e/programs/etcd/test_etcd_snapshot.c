@@ -1,6 +1,6 @@
 /*
- * test_etcd_snapshot: the snapshot stream of a real etcd, into a file that is proved; and each way in which it may
- * end too early.  Every one of them must be an error.  Started by e2e/etcd.bats.
+ * test_etcd_snapshot: the snapshot stream of a real etcd, into a file that is proved; and each way
+ * in which it may end too early.  Every one of them must be an error.  Started by e2e/etcd.bats.
  */
 #include "base/json.h"
 #include "base/mem.h"
@@ -15,7 +15,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* More than what may wait in sockets and windows (curl's is 32 MiB): "mid-stream" is really in the middle. */
+/*
+ * More than what may wait in sockets and windows (curl's is 32 MiB): "mid-stream" is really in the
+ * middle.
+ */
 enum { VALUES = 56, MIDDLE = 2 * 1024 * 1024, STALL_MS = 1500 };
 
 static struct lab lab;

@@ -1,6 +1,7 @@
 /*
- * test_save_members: which members of a real etcd a snapshot is taken from: each of them at once, learners, members with
- * an alarm or with other data; and --prune behind it.  Started by e2e/etcd.bats.
+ * test_save_members: which members of a real etcd a snapshot is taken from: each of them at once,
+ * learners, members with an alarm or with other data; and --prune behind it.  Started by
+ * e2e/etcd.bats.
  */
 #include "base/json.h"
 #include "base/mem.h"
@@ -98,7 +99,10 @@ static void wait_second(void)
 		;
 }
 
-/* Until a read that needs the quorum succeeds there: a leader that has just died is still named for a second. */
+/*
+ * Until a read that needs the quorum succeeds there: a leader that has just died is still named for
+ * a second.
+ */
 static void wait_quorum(struct etcd *at)
 {
 	scoped(etcd_client) struct etcd_client *client = lab_client(&lab, at);
@@ -389,7 +393,10 @@ static void *kill_last(void *arg)
 	return NULL;
 }
 
-/* What is whole stays, and the command fails: when one dies on the way, and when it does not answer at all. */
+/*
+ * What is whole stays, and the command fails: when one dies on the way, and when it does not answer
+ * at all.
+ */
 static void test_one_fails(void)
 {
 	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);
@@ -536,7 +543,10 @@ static void test_differ(void)
 	files("", true);
 }
 
-/* Two of three are gone for good: the last one has no quorum, and serves nobody once it was started again. */
+/*
+ * Two of three are gone for good: the last one has no quorum, and serves nobody once it was started
+ * again.
+ */
 static void test_survivor(void)
 {
 	scoped(mem) char *path = lab_path(&lab, "left.db"),

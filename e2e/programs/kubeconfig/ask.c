@@ -1,6 +1,7 @@
 /*
- * ask: asks the API server for the pods of etcd as the plugin does, with the plugin's flags: `ask --kubeconfig FILE`.  For
- * e2e/kubeconfig.bats, which compares what is sent with what kubectl sends.
+ * ask: asks the API server for the pods of etcd as the plugin does, with the plugin's flags: `ask
+ * --kubeconfig FILE`.  For e2e/kubeconfig.bats, which compares what is sent with what kubectl
+ * sends.
  */
 #include "base/http.h"
 #include "kube/kube_api.h"

@@ -1,7 +1,8 @@
 /*
  * make_report: writes the report of a made-up run, for e2e/report.bats.
  *
- *   make_report done|undone|needs-you|rollback|resumed|drill|drill-failed|drill-left MEMBERS FILE.html|FILE.json
+ *   make_report done|undone|needs-you|rollback|resumed|drill|drill-failed|drill-left MEMBERS
+ *   FILE.html|FILE.json
  *
  * Exit status 1 with words on stderr.
  */

@@ -1,5 +1,6 @@
 /*
- * metadata_files: a store that lists metadata files and does not give them all, for test_store_s3.c.
+ * metadata_files: a store that lists metadata files and does not give them all, for
+ * test_store_s3.c.
  */
 #pragma once
 

@@ -55,7 +55,10 @@ static void replaced(const struct place *place)
 	holds(place, "newer");
 }
 
-/* Replaced with no more than the rights to read and to put; what is no document is never overwritten. */
+/*
+ * Replaced with no more than the rights to read and to put; what is no document is never
+ * overwritten.
+ */
 static void faults_replaced(void)
 {
 	static const char *const buckets[] = { "good", "flaky", "drops", "dropafter", "fewrights" };

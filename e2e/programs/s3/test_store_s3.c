@@ -1,6 +1,7 @@
 /*
- * test_store_s3: the driver of s3:// against a server that misbehaves by the name of the bucket (s3_faults.py,
- * T_FAULTS; T_FAULTS_TLS with T_CA) and against a real one that checks signatures (Ceph's radosgw, T_REAL).
+ * test_store_s3: the driver of s3:// against a server that misbehaves by the name of the bucket
+ * (s3_faults.py, T_FAULTS; T_FAULTS_TLS with T_CA) and against a real one that checks signatures
+ * (Ceph's radosgw, T_REAL).
  */
 #include "e2e/programs/s3/metadata_files.h"
 #include "e2e/programs/s3/place.h"
@@ -237,7 +238,10 @@ static void faults_stop(void)
 	cancelled(place, 40 * MIB); /* while it waits for a part */
 }
 
-/* Interrupted while the server begins an upload: it is waited for its id, by which it is taken away again. */
+/*
+ * Interrupted while the server begins an upload: it is waited for its id, by which it is taken away
+ * again.
+ */
 static void faults_stop_at_begin(void)
 {
 	cancelled(at_faults("slowbegin"), 40 * MIB);

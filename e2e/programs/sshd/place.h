@@ -1,6 +1,6 @@
 /*
- * place: the directory on an SFTP server that a test has for itself, and the servers' processes, for test_store_sftp.c.
- * e2e/store-sftp-driver.bats says where things are in the environment.
+ * place: the directory on an SFTP server that a test has for itself, and the servers' processes,
+ * for test_store_sftp.c.  e2e/store-sftp-driver.bats says where things are in the environment.
  */
 #pragma once
 

@@ -1,6 +1,6 @@
 /*
- * test_ssh: the node layer against real sshd on loopback.  Started by e2e/ssh.bats, which says where things are in the
- * environment.
+ * test_ssh: the node layer against real sshd on loopback.  Started by e2e/ssh.bats, which says
+ * where things are in the environment.
  */
 #include "base/digest.h"
 #include "base/file.h"
@@ -39,7 +39,9 @@ static const char *env(const char *name)
 	return value;
 }
 
-/* Whether all tests go through the program ssh.  How that picks and refuses keys is its own affair. */
+/*
+ * Whether all tests go through the program ssh.  How that picks and refuses keys is its own affair.
+ */
 static bool by_ssh(void)
 {
 	return getenv("T_COMMAND") != NULL;
@@ -92,7 +94,10 @@ static void test_runs(void)
 	node_ssh_release(&node);
 }
 
-/* Without an exit status of our own command nothing has succeeded: here sshd ran another one, which ended with 0. */
+/*
+ * Without an exit status of our own command nothing has succeeded: here sshd ran another one, which
+ * ended with 0.
+ */
 static void test_no_exit_status(void)
 {
 	struct ssh_settings s = settings("T_PORT_FORCED", "T_KNOWN");
@@ -137,7 +142,10 @@ static void test_statuses(void)
 	node_ssh_release(&node);
 }
 
-/* What ends a command's outputs is no part of them, whatever they are; and what is too much of its errors is not kept. */
+/*
+ * What ends a command's outputs is no part of them, whatever they are; and what is too much of its
+ * errors is not kept.
+ */
 static void test_outputs(void)
 {
 	struct ssh_settings s = settings("T_PORT", "T_KNOWN");
@@ -208,7 +216,10 @@ static void test_input_is_no_command(void)
 	node_ssh_release(&node);
 }
 
-/* The shell that runs the commands is ended: the next command has another one, whether it only looks or not. */
+/*
+ * The shell that runs the commands is ended: the next command has another one, whether it only
+ * looks or not.
+ */
 static void test_shell_ends(void)
 {
 	static const char *const next[2][3] = { { "echo", "on" }, { "ls", "/dev/null" } };
@@ -234,7 +245,10 @@ static void test_shell_ends(void)
 	node_ssh_release(&node);
 }
 
-/* A node that sleeps when it is to do something must not do it when it wakes: we have gone on without it. */
+/*
+ * A node that sleeps when it is to do something must not do it when it wakes: we have gone on
+ * without it.
+ */
 static void test_node_sleeps(void)
 {
 	struct ssh_settings s = settings("T_PORT", "T_KNOWN");
@@ -257,7 +271,10 @@ static void test_node_sleeps(void)
 	node_ssh_release(&node);
 }
 
-/* sshd may give one session at a time: the shell makes room for a command that has an input, and comes back. */
+/*
+ * sshd may give one session at a time: the shell makes room for a command that has an input, and
+ * comes back.
+ */
 static void test_one_session(void)
 {
 	struct ssh_settings s = settings("T_PORT_ONE", "T_KNOWN");
@@ -277,7 +294,9 @@ static void test_one_session(void)
 	node_ssh_release(&node);
 }
 
-/* The key as ssh-keygen wrote it; known before anything ran, and again after the session was lost. */
+/*
+ * The key as ssh-keygen wrote it; known before anything ran, and again after the session was lost.
+ */
 static void test_host_key(void)
 {
 	struct ssh_settings s = settings("T_PORT", "T_KNOWN");
@@ -341,7 +360,9 @@ static void *cancel_later(void *arg)
 	return NULL;
 }
 
-/* A node that prints without end, whatever it is asked: the deadline ends it, and so does a cancel. */
+/*
+ * A node that prints without end, whatever it is asked: the deadline ends it, and so does a cancel.
+ */
 static void test_endless(void)
 {
 	struct ssh_settings s = settings("T_PORT_ENDLESS", "T_KNOWN");
@@ -407,7 +428,10 @@ static void test_files(void)
 	node_ssh_release(&node);
 }
 
-/* A file in memory that gets smaller by half: compressed it is still more than all pipes on its way hold. */
+/*
+ * A file in memory that gets smaller by half: compressed it is still more than all pipes on its way
+ * hold.
+ */
 static int make_file(char *data)
 {
 	int fd = memfd_create("test_ssh", MFD_CLOEXEC);
@@ -552,7 +576,10 @@ static void test_host_keys(void)
 	refused("T_PORT_CLOSED", "T_KNOWN", ERR_SSH, "Connection refused", "");
 }
 
-/* known_hosts has the ed25519 key only, and sshd would offer ECDSA first: it must be asked for what is known. */
+/*
+ * known_hosts has the ed25519 key only, and sshd would offer ECDSA first: it must be asked for what
+ * is known.
+ */
 static void test_key_type(void)
 {
 	struct ssh_settings s = settings("T_PORT", "T_KNOWN_HASHED");
@@ -670,7 +697,10 @@ static void test_beyond(void)
 	CHECK_INT(warnings, by_ssh() ? 0 : 1);
 }
 
-/* The jump host's session ends in the middle: that of the node is lost, and the next call has a new one. */
+/*
+ * The jump host's session ends in the middle: that of the node is lost, and the next call has a new
+ * one.
+ */
 static void test_way_cut(void)
 {
 	/* with the port: the tests of somebody else may run on the local machine */
@@ -723,7 +753,10 @@ static void test_only_named_keys(void)
 	node_ssh_release(&node);
 }
 
-/* StrictHostKeyChecking accept-new: believed once, and then known, to OpenSSH too; with its name in a hash or without. */
+/*
+ * StrictHostKeyChecking accept-new: believed once, and then known, to OpenSSH too; with its name in
+ * a hash or without.
+ */
 static void test_new_host(void)
 {
 	static const char *const hosts[] = { "new", "hidden" };

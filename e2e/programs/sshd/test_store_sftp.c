@@ -1,6 +1,6 @@
 /*
- * test_store_sftp: the store on an SFTP server, against real sshd on loopback.  Started by e2e/store-sftp-driver.bats, which says
- * where things are in the environment.
+ * test_store_sftp: the store on an SFTP server, against real sshd on loopback.  Started by
+ * e2e/store-sftp-driver.bats, which says where things are in the environment.
  */
 #include "e2e/programs/sshd/place.h"
 

@@ -1,6 +1,6 @@
 /*
- * test_save_compare: which members disagree; those that have compacted less than others are asked again, and named if they stay
- * behind.
+ * test_save_compare: which members disagree; those that have compacted less than others are asked
+ * again, and named if they stay behind.
  */
 #include "backup/save_parts.h"
 #include "base/mem.h"
@@ -74,7 +74,10 @@ static void test_behind(void)
 
 enum { MEMBERS = 3, ROUNDS = 3, FAR = 6, NEAR = 5, SILENT = 0 };
 
-/* Up to which revision each member says it has compacted, by round, and how often each must be asked. */
+/*
+ * Up to which revision each member says it has compacted, by round, and how often each must be
+ * asked.
+ */
 struct script {
 	uint64_t says[ROUNDS][MEMBERS];
 	size_t asked[MEMBERS];

@@ -1,5 +1,6 @@
 /*
- * test_save_metadata: what a metadata file says, that only one we can read is stored, and how a snapshot is read back.
+ * test_save_metadata: what a metadata file says, that only one we can read is stored, and how a
+ * snapshot is read back.
  */
 #include "backup/save_parts.h"
 #include "base/mem.h"
@@ -15,7 +16,10 @@ static struct save_settings given;
 static struct discovery found;
 static struct save_target target;
 
-/* Completes a snapshot of a member of that name, in an empty directory; *stored: its metadata is there. */
+/*
+ * Completes a snapshot of a member of that name, in an empty directory; *stored: its metadata is
+ * there.
+ */
 static int complete_part(const char *member, const char *tag, bool *stored, struct err *err)
 {
 	struct store_settings settings = { .cancel_fd = -1 };
@@ -157,7 +161,10 @@ static struct member listed_member(const char *name, const char *peer)
 	};
 }
 
-/* The list's members are all in it: cp-1 was read; of m2 and m3 the nodes did not answer; nobody named that of m4. */
+/*
+ * The list's members are all in it: cp-1 was read; of m2 and m3 the nodes did not answer; nobody
+ * named that of m4.
+ */
 static void test_members(void)
 {
 	scoped(arena) struct arena *arena = arena_new();

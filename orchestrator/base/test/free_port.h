@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 /*
- * A TCP port that is free on 127.0.0.1 at this recovery point, another one each time.  It lies below those
- * that the kernel gives to whoever asks for any: one of those may be another's before the server
- * has come up.
+ * A TCP port that is free on 127.0.0.1 at this recovery point, another one each time.  It lies
+ * below those that the kernel gives to whoever asks for any: one of those may be another's before
+ * the server has come up.
  */
 static inline unsigned free_port(void)
 {

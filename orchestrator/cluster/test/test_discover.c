@@ -70,8 +70,8 @@ static void make_nodes(const char *etcd_servers)
 {
 	static const char script[] =
 		"servers=$(cat); for i in 1 2 3 4 5; do m=$1/$i/etc/kubernetes/manifests; mkdir -p "
-		"$m; "
-		"printf 'spec: {containers: [{name: etcd, image: etcd:3.5.16-0, command: [etcd, "
+		"$m; printf 'spec: {containers: [{name: etcd, image: etcd:3.5.16-0, command: "
+		"[etcd, "
 		"--name=m%s, --data-dir=/data, \"--listen-client-urls=https://0.0.0.0:2379\", "
 		"\"--initial-advertise-peer-urls=https://10.0.0.%s:2380\"], "
 		"volumeMounts: [{name: d, mountPath: /data}]}], "
@@ -230,7 +230,9 @@ static void test_hosts_of_metadata(void)
 	remove_nodes();
 }
 
-/* The API names a control plane, and --etcd-servers has another name for it, which is read first. */
+/*
+ * The API names a control plane, and --etcd-servers has another name for it, which is read first.
+ */
 static void test_second_name(void)
 {
 	struct cluster pods = { .count = 2 };

@@ -1,5 +1,6 @@
 /*
- * test_discover_checks: warnings where nodes, pods and lists of members disagree; which nodes may fail.
+ * test_discover_checks: warnings where nodes, pods and lists of members disagree; which nodes may
+ * fail.
  */
 #include "base/test/check.h"
 #include "cluster/discover_parts.h"

@@ -209,7 +209,10 @@ static const char *address_found(struct options *opts, bool earlier, struct err 
 	return address;
 }
 
-/* The API is dead, and no metadata is at hand: the newest one of that cluster in the store, else the last run from here. */
+/*
+ * The API is dead, and no metadata is at hand: the newest one of that cluster in the store, else
+ * the last run from here.
+ */
 static void test_earlier(void)
 {
 	char directory[] = "/tmp/test-nodes-XXXXXX";

@@ -44,11 +44,9 @@ static void test_start(void)
 	CHECK_INT(shell(root,
 			"cd $1; mkdir -p 0/pki; cd 0/pki; for ca in ca front-proxy-ca; do "
 			"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "
-			"-days 2 "
-			"-subj /CN=$ca -keyout $ca.key -out $ca.crt 2>/dev/null; done; "
+			"-days 2 -subj /CN=$ca -keyout $ca.key -out $ca.crt 2>/dev/null; done; "
 			"openssl ec -in ca.key -pubout -out sa.pub 2>/dev/null; echo keys > "
-			"enc.yaml; "
-			"cd ../..; cp -r 0 1; cp -r 0 2",
+			"enc.yaml; cd ../..; cp -r 0 1; cp -r 0 2",
 			NULL, NULL),
 		  0);
 }

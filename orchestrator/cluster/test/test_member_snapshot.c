@@ -1,6 +1,7 @@
 /*
- * test_member_snapshot: which way is taken when compressors misbehave.  http_do() below is etcd, behind a
- * line that pauses after the first messages.  e2e/save-slow-link.bats has the real programs.
+ * test_member_snapshot: which way is taken when compressors misbehave.  http_do() below is etcd,
+ * behind a line that pauses after the first messages.  e2e/save-slow-link.bats has the real
+ * programs.
  */
 #include "base/test/check.h"
 #include "cluster/member_snapshot.h"

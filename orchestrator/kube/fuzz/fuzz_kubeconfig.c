@@ -1,6 +1,6 @@
 /*
- * fuzz_kubeconfig: a file in memory as a kubeconfig (kubeconfig.c), with the context that it names and with another.  On
- * failure nothing is given out; on success everything that a request needs.
+ * fuzz_kubeconfig: a file in memory as a kubeconfig (kubeconfig.c), with the context that it names
+ * and with another.  On failure nothing is given out; on success everything that a request needs.
  */
 #include "kube/kubeconfig.h"
 

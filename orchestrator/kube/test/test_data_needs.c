@@ -1,4 +1,6 @@
-/* test_data_needs: whether API servers can serve some data, and since which revision they cannot. */
+/*
+ * test_data_needs: whether API servers can serve some data, and since which revision they cannot.
+ */
 #include "kube/data_needs.h"
 
 #include "base/test/check.h"

@@ -123,7 +123,9 @@ static void test_forbidden(void)
 	CHECK_INT(just_started.pods, 2);
 }
 
-/* A load balancer may lead to an API server that has no etcd: it is not ready, although it answers. */
+/*
+ * A load balancer may lead to an API server that has no etcd: it is not ready, although it answers.
+ */
 static void test_ready(void)
 {
 	struct server no_rights = { .pods_after = 100 },

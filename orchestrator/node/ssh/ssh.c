@@ -144,9 +144,10 @@ int ssh_flush(struct ssh *ssh)
 }
 
 /*
- * libssh2's send callback, for both the host and the agent.  Whatever the host's socket does not take
- * at once is queued, so libssh2 never sees a half-sent packet.  After one it accepts only a repeat of
- * the same call, yet it replies to sshd's keepalives (ClientAliveInterval) in the middle of others.
+ * libssh2's send callback, for both the host and the agent.  Whatever the host's socket does not
+ * take at once is queued, so libssh2 never sees a half-sent packet.  After one it accepts only a
+ * repeat of the same call, yet it replies to sshd's keepalives (ClientAliveInterval) in the middle
+ * of others.
  */
 static ssize_t send_all(libssh2_socket_t fd, const void *data, size_t len, int flags, void **arg)
 {

@@ -1,7 +1,7 @@
 /*
- * ssh: one SSH session to a host, by libssh2 or the user's ssh: open it, run commands, open tunnels,
- * close it.  Every call has a deadline, and ends when the user cancels.  After an error that leaves
- * the session broken (ssh_broken) it can only be closed.
+ * ssh: one SSH session to a host, by libssh2 or the user's ssh: open it, run commands, open
+ * tunnels, close it.  Every call has a deadline, and ends when the user cancels.  After an error
+ * that leaves the session broken (ssh_broken) it can only be closed.
  */
 #pragma once
 
@@ -60,10 +60,10 @@ struct ssh *ssh_open(const struct ssh_target *target, uint64_t deadline, struct 
  * thrown away), its errors to errs.  More than out->max is an error; errs is silently truncated.
  *
  * One shell runs all commands, until one has an input or names another `program`.  That is a line
- * for the user's shell, borrowed for the session, that becomes a POSIX shell reading commands from its
- * standard input.  A command must leave no process behind that has its outputs open.  read_only: it
- * changes nothing on the host.  That saves a round trip: before any other command the host is asked
- * whether it still answers.
+ * for the user's shell, borrowed for the session, that becomes a POSIX shell reading commands from
+ * its standard input.  A command must leave no process behind that has its outputs open.
+ * read_only: it changes nothing on the host.  That saves a round trip: before any other command the
+ * host is asked whether it still answers.
  *
  * 0 with *status, as the shell's $?.  -1: SSH (also when the exit status does not arrive), REMOTE,
  * FILE (the input cannot be read), TIMEOUT, CANCELLED.

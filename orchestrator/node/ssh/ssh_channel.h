@@ -34,7 +34,9 @@ struct ssh_driver {
 	/* `what`: a command line, the name of a subsystem, or the host that has the port */
 	enum ssh_opened (*open)(struct ssh_channel *channel, enum ssh_kind kind, const char *what,
 				unsigned port, struct err *err);
-	/* From stream 0, the output, or 1, the errors.  How many bytes (0: none now), or SSH_ENDED. */
+	/*
+	 * From stream 0, the output, or 1, the errors.  How many bytes (0: none now), or SSH_ENDED.
+	 */
 	ssize_t (*read)(struct ssh_channel *channel, int stream, void *out, size_t size,
 			struct err *err);
 	/* How many bytes it took.  0: none now, or the other side has ended, which `read` tells. */
@@ -48,9 +50,9 @@ struct ssh_driver {
 extern const struct ssh_driver ssh_builtin_driver, ssh_program_driver;
 
 /*
- * Sets *out if it is SSH_OPENED.  If sshd allows only one session (MaxSessions), the shell is closed
- * first; so only SSH_TCP can be SSH_REFUSED.  SSH_FAILED: SSH, TIMEOUT, CANCELLED; the session is
- * broken.
+ * Sets *out if it is SSH_OPENED.  If sshd allows only one session (MaxSessions), the shell is
+ * closed first; so only SSH_TCP can be SSH_REFUSED.  SSH_FAILED: SSH, TIMEOUT, CANCELLED; the
+ * session is broken.
  */
 enum ssh_opened ssh_channel_open(struct ssh *ssh, enum ssh_kind kind, const char *what,
 				 unsigned port, struct ssh_channel **out, struct err *err);

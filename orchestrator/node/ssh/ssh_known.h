@@ -35,8 +35,9 @@ void ssh_known_types(const char *text, size_t len, const char *host, unsigned po
 
 /*
  * Adds a host's key to the file at `path`, as ssh does with StrictHostKeyChecking=accept-new.  A
- * missing file is created for its owner alone, with its directory.  `name` is "host" or "[host]:port",
- * and is written as a hash if `hashed` (HashKnownHosts); `key` is "TYPE BASE64".  -1: CONFIG.
+ * missing file is created for its owner alone, with its directory.  `name` is "host" or
+ * "[host]:port", and is written as a hash if `hashed` (HashKnownHosts); `key` is "TYPE BASE64".
+ * -1: CONFIG.
  */
 int ssh_known_add(const char *path, const char *name, bool hashed, const char *key,
 		  struct err *err);

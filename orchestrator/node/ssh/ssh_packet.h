@@ -1,7 +1,7 @@
 /*
- * ssh_packet: SFTP's requests and answers, for ssh_sftp.c; errors are as in ssh_sftp.h.  A packet is
- * its length, a type, an id, and numbers and strings.  An answer has the id of its request; answers
- * may come in any order.
+ * ssh_packet: SFTP's requests and answers, for ssh_sftp.c; errors are as in ssh_sftp.h.  A packet
+ * is its length, a type, an id, and numbers and strings.  An answer has the id of its request;
+ * answers may come in any order.
  */
 #pragma once
 

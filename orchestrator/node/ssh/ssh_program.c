@@ -1,8 +1,8 @@
 /*
- * ssh_program: channels by the user's own `ssh`, for what libssh2 lacks: certificates, hardware keys
- * and some algorithms.  One ssh logs in and holds the connection (ControlMaster in ssh_config(5)).
- * Each channel is the standard input and output of one more ssh that shares it: `ssh HOST COMMAND`,
- * `ssh -s HOST sftp` or `ssh -W`.
+ * ssh_program: channels by the user's own `ssh`, for what libssh2 lacks: certificates, hardware
+ * keys and some algorithms.  One ssh logs in and holds the connection (ControlMaster in
+ * ssh_config(5)).  Each channel is the standard input and output of one more ssh that shares it:
+ * `ssh HOST COMMAND`, `ssh -s HOST sftp` or `ssh -W`.
  */
 #include "base/file.h"
 #include "base/mem.h"

@@ -64,7 +64,10 @@ struct ssh {
 	struct buf host_key;        /* "ssh-ed25519 AAAA..." */
 	const char *unsupported;    /* the feature libssh2 lacks, if the login failed on one */
 	struct buf unsent;          /* bytes the socket has not taken yet; see send_all() */
-	/* with the ssh program: a private directory, the master's socket in it, a shell line to use that */
+	/*
+	 * with the ssh program: a private directory, the master's socket in it, a shell line to use
+	 * that
+	 */
 	char *directory, *socket, *share;
 };
 
@@ -101,8 +104,8 @@ static inline int ssh_rc(const struct ssh *ssh, const void *returned)
 }
 
 /*
- * Waits a moment for these descriptors, unless the first has revents already.  The last is cancel_fd.
- * -1: TIMEOUT, CANCELLED, SSH.
+ * Waits a moment for these descriptors, unless the first has revents already.  The last is
+ * cancel_fd.  -1: TIMEOUT, CANCELLED, SSH.
  */
 int ssh_poll(const struct ssh *ssh, struct pollfd fds[], nfds_t count, struct err *err);
 

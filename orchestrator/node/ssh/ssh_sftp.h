@@ -77,8 +77,8 @@ struct ssh_sftp_file *ssh_sftp_read_open(struct ssh_sftp *sftp, const char *path
 int ssh_sftp_write(struct ssh_sftp_file *file, const void *data, size_t len, struct err *err);
 
 /*
- * Completes all writes, and syncs the file to the server's disk.  0 with *done false: it is written,
- * but the server cannot sync.
+ * Completes all writes, and syncs the file to the server's disk.  0 with *done false: it is
+ * written, but the server cannot sync.
  */
 int ssh_sftp_sync(struct ssh_sftp_file *file, bool *done, struct err *err);
 

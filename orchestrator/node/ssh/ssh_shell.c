@@ -86,7 +86,9 @@ static ssize_t send_some(struct ssh *ssh, struct exchange *x, struct err *err)
 	return n < 0 ? ssh_fail(ssh, err, "sending a command") : n;
 }
 
-/* The session is unlocked meanwhile, so that it is kept alive while a slow store blocks the sink. */
+/*
+ * The session is unlocked meanwhile, so that it is kept alive while a slow store blocks the sink.
+ */
 static int stream_output(struct ssh *ssh, const struct exchange *x, size_t len, struct err *err)
 {
 	pthread_mutex_unlock(&ssh->in_use);
@@ -167,8 +169,9 @@ static int no_exit_status(struct err *err)
 }
 
 /*
- * Starts a shell, replacing the old one, and skips what is printed before it answers the ping: sudo's
- * warnings, a line of .bashrc, a missing locale.  If it does not start, the last line has the reason.
+ * Starts a shell, replacing the old one, and skips what is printed before it answers the ping:
+ * sudo's warnings, a line of .bashrc, a missing locale.  If it does not start, the last line has
+ * the reason.
  */
 static int start_shell(struct ssh *ssh, const char *program, struct exchange *x, const char *ping,
 		       struct err *err)
@@ -204,8 +207,9 @@ static int run_in_shell(struct ssh *ssh, const char *program, const char *comman
 	x.mark[MARK - 1] = ':';
 
 	/*
-	 * A command that changes something is only started on a node that has just answered.  A node
-	 * that slept or was cut off would otherwise run it when it is back, long after we gave it up.
+	 * A command that changes something is only started on a node that has just answered.  A
+	 * node that slept or was cut off would otherwise run it when it is back, long after we gave
+	 * it up.
 	 */
 	enum outcome outcome = SHELL_ENDED;
 	bool done = false;

@@ -20,7 +20,10 @@ struct node_dir {
 	void *arg;
 };
 
-/* A command's word, with its path below the root: "/a" becomes "ROOT/a", and "of=/a" "of=ROOT/a"; /dev/null stays.  To free. */
+/*
+ * A command's word, with its path below the root: "/a" becomes "ROOT/a", and "of=/a" "of=ROOT/a";
+ * /dev/null stays.  To free.
+ */
 char *node_dir_path(const char *root, const char *word);
 
 /* The node_dir is borrowed for the node's life. */

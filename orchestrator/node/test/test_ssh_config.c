@@ -251,7 +251,10 @@ static void test_real_ssh(void)
 	CHECK_INT(err.code, ERR_CONFIG);
 }
 
-/* Nodes name other hosts, and a ProxyCommand gives the name to a shell.  Old versions of ssh let it pass. */
+/*
+ * Nodes name other hosts, and a ProxyCommand gives the name to a shell.  Old versions of ssh let it
+ * pass.
+ */
 static void test_host_is_plain(void)
 {
 	static const char *const hosts[] = { "a b", "a;", "a$", "a`", "a'", "-a", "a*" };

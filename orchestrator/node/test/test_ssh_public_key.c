@@ -1,5 +1,6 @@
 /*
- * test_ssh_public_key: keys as ssh-keygen makes them, with a passphrase and without, and what is none.
+ * test_ssh_public_key: keys as ssh-keygen makes them, with a passphrase and without, and what is
+ * none.
  */
 #include "base/mem.h"
 #include "base/test/check.h"

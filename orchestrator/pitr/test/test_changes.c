@@ -61,7 +61,10 @@ static void test_missing_write(void)
 		/* a revision that is not reached yet; one that is, but not by this key */
 		{ { UPDATE("/a", 11), UPDATE("/c", 14) }, 0, 11, true },
 		{ { UPDATE("/b", 12), UPDATE("/a", 13) }, 0, 12, true },
-		/* what was written before the loss is still confirmed, and does not end the suspicion */
+		/*
+		 * what was written before the loss is still confirmed, and does not end the
+		 * suspicion
+		 */
 		{ { UPDATE("/a", 13), UPDATE("/b", 12) }, 0, 12, true },
 		/* a client has made a number up */
 		{ { UPDATE("/a", 99), UPDATE("/b", 12), UPDATE("/b", 13) }, 0, 13, false },
@@ -233,7 +236,9 @@ static void test_a_new_finalizer_or_owner_is_a_change(void)
 		  "12 pods/b in a changed; 13 w.x.io/b in a created; 14 w.x.io/b in a changed; ");
 }
 
-/* Under NOSPACE no Lease is renewed, so a deletion may be far later than the last time before it. */
+/*
+ * Under NOSPACE no Lease is renewed, so a deletion may be far later than the last time before it.
+ */
 static void test_since_keeps_what_may_be_later(void)
 {
 	scoped(changes) struct changes *changes =

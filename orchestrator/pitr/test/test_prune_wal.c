@@ -1,5 +1,6 @@
 /*
- * test_prune_wal: which segments and bases stay.  Times are hours; there is a segment for each hour.
+ * test_prune_wal: which segments and bases stay.  Times are hours; there is a segment for each
+ * hour.
  */
 #include "base/test/check.h"
 #include "pitr/prune_wal.h"

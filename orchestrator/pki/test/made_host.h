@@ -6,8 +6,8 @@
 #include "base/test/tool.h"
 
 /*
- * Runs a script in the directory `root`/`name`, which is recreated first.  Its keys are the same for
- * all hosts below `root`.  The script may call `pod NAME "MOUNT..." FLAG...` and `ca PATH`.
+ * Runs a script in the directory `root`/`name`, which is recreated first.  Its keys are the same
+ * for all hosts below `root`.  The script may call `pod NAME "MOUNT..." FLAG...` and `ca PATH`.
  */
 static inline void made_host(const char *root, const char *name, const char *script)
 {

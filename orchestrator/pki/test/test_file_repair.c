@@ -1,5 +1,6 @@
 /*
- * test_file_repair: what counts as a fault among three control planes' files, and how it is repaired.
+ * test_file_repair: what counts as a fault among three control planes' files, and how it is
+ * repaired.
  */
 #include "base/temp_dir.h"
 #include "base/test/tool.h"
@@ -118,7 +119,9 @@ static int read_nothing(void *arg, struct err *err)
 	return 0;
 }
 
-/* Repairs the first host.  Returns a line for each change, and one for what restarts; or the error. */
+/*
+ * Repairs the first host.  Returns a line for each change, and one for what restarts; or the error.
+ */
 static const char *repair_first(struct file_facts *facts, bool renews)
 {
 	struct host_repair repairs[HOSTS] = { { true, .name = "cp-0", .address = "10.0.0.0" } };
@@ -145,12 +148,16 @@ static void test_faults_and_repairs(void)
 		bool others_too;
 	} cases[] = {
 		{ .script = "", .needed_keys = ONE },
-		/* an external CA; a rotation that is done, or under way; a manifest by another name */
+		/*
+		 * an external CA; a rotation that is done, or under way; a manifest by another name
+		 */
 		{ .script = "rm ?/$p/ca.key ?/$p/etcd/ca.key 0/$k/admin.conf" },
 		{ .script = "for i in 0 1 2; do rotate $i; keys $i two; done", .needed_keys = TWO },
 		{ .script =
 			  "cat other/$p/ca.crt >>0/$p/ca.crt; cat other/$p/sa.pub >>0/$p/sa.pub" },
-		/* a CA that was extended; sa.key in a rotation; a configuration that is never read */
+		/*
+		 * a CA that was extended; sa.key in a rotation; a configuration that is never read
+		 */
 		{ .script = "openssl x509 -in good/$p/ca.crt -key good/$p/ca.key -days 9999 "
 			    ">0/$p/ca.crt" },
 		{ .script = "mv 0/$p/sa.pub 0/$p/old.pub; cp other/$p/sa.* 0/$p\n"

@@ -1,6 +1,6 @@
 /*
- * test_pki_archive: the control plane's files from a store and from a directory: which are taken, what
- * is refused, and what `verify` says.  The real tar compresses them, as in earlier versions.
+ * test_pki_archive: the control plane's files from a store and from a directory: which are taken,
+ * what is refused, and what `verify` says.  The real tar compresses them, as in earlier versions.
  */
 #include "pki/pki_archive.h"
 #include "pki/test/made_host.h"

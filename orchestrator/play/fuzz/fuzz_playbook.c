@@ -1,6 +1,6 @@
 /*
- * fuzz_playbook: text as a playbook; every changing step of one that is accepted is undone or stands after the
- * commit.
+ * fuzz_playbook: text as a playbook; every changing step of one that is accepted is undone or
+ * stands after the commit.
  */
 #include "play/playbook.h"
 

@@ -1,6 +1,6 @@
 /*
- * fake_blank: what a rebuild asks of a blank host: its scripts, and a kubeadm that makes one file in
- * each phase.  e2e/scripts.bats runs the real scripts.
+ * fake_blank: what a rebuild asks of a blank host: its scripts, and a kubeadm that makes one file
+ * in each phase.  e2e/scripts.bats runs the real scripts.
  */
 #include "base/mem.h"
 #include "fake_files.h"

@@ -1,6 +1,6 @@
 /*
- * fake_data: what etcd keeps in its directories, as far as steps read it: a WAL that begins with ids,
- * and a database that is two lines: token and members; and a third when it was defragmented.
+ * fake_data: what etcd keeps in its directories, as far as steps read it: a WAL that begins with
+ * ids, and a database that is two lines: token and members; and a third when it was defragmented.
  */
 #pragma once
 

@@ -1,5 +1,6 @@
 /*
- * fake_drill: the part of a fake node that only a drill asks for: processes of its own, by their executables.
+ * fake_drill: the part of a fake node that only a drill asks for: processes of its own, by their
+ * executables.
  */
 #include "base/mem.h"
 #include "fake_files.h"

@@ -1,6 +1,6 @@
 /*
- * fake_files: files and directories of fake nodes, handled in this process.  What cannot be done ends
- * the test.
+ * fake_files: files and directories of fake nodes, handled in this process.  What cannot be done
+ * ends the test.
  */
 #pragma once
 
@@ -32,7 +32,7 @@ size_t fake_remove(const char *path, long limit);
 void fake_copy(const char *from, const char *to);
 
 /*
- * Appends a line a thing: name, kind, mode, contents; without directories called "proc".  Times do not
- * count.
+ * Appends a line a thing: name, kind, mode, contents; without directories called "proc".  Times do
+ * not count.
  */
 void fake_tree(const char *directory, struct buf *out);

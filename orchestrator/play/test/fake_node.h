@@ -73,7 +73,9 @@ struct fake_machine {
 	bool fault_hit;
 	/* of an etcd on a node that could not be brought back with the others; 0: none */
 	int stray_pid;
-	/* A kubelet that has never seen the API keeps removed pods, which block their successors. */
+	/*
+	 * A kubelet that has never seen the API keeps removed pods, which block their successors.
+	 */
 	bool kubelet_offline, pod_seen[FAKE_PODS], pod_blocked[FAKE_PODS];
 	int kubelet_restarts;
 	bool unit_stopped;            /* by systemctl: else it is restarted whenever it ends */
@@ -166,7 +168,9 @@ struct fake_world {
 	char *snapshot;
 	char snapshot_sha256[65];
 	char initial[512];
-	/* The cluster has gone on: its WAL after fake_data_mark() is kept, and its Nodes are newer. */
+	/*
+	 * The cluster has gone on: its WAL after fake_data_mark() is kept, and its Nodes are newer.
+	 */
 	bool catches_up;
 	const struct tree *joined_later;
 	bool down;         /* runs take the cluster to be without a quorum */
@@ -177,8 +181,8 @@ struct fake_world {
 };
 
 /*
- * A cluster of that many members, with data of FAKE_OLD_TOKEN; with a WAL directory of its own if so
- * wanted.
+ * A cluster of that many members, with data of FAKE_OLD_TOKEN; with a WAL directory of its own if
+ * so wanted.
  */
 void fake_world_open(struct fake_world *world, size_t count, bool wal_dir);
 
@@ -239,14 +243,17 @@ int fake_unit_answer(struct fake_node *fake, const char *const args[], struct bu
 /* Whether no reboot would start the unit. */
 bool fake_unit_is_held(const struct fake_node *fake);
 
-/* fake_blank.c: a blank machine that will get these manifests; its answers, as fake_drill_answer's. */
+/*
+ * fake_blank.c: a blank machine that will get these manifests; its answers, as fake_drill_answer's.
+ */
 void fake_blank_make(struct fake_world *world, size_t index, const char *etcd, const char *other);
 int fake_blank_answer(struct fake_node *fake, const char *const args[],
 		      const struct node_input *input, struct buf *out);
 
 /*
- * fake_repair.c: runs bring a scheduler's manifest with this name.  Unless `only_manifests`, the first
- * node has lost its own, and all have keys to repair.  Its answers are as fake_drill_answer's.
+ * fake_repair.c: runs bring a scheduler's manifest with this name.  Unless `only_manifests`, the
+ * first node has lost its own, and all have keys to repair.  Its answers are as
+ * fake_drill_answer's.
  */
 #define FAKE_INCOMING "brought"
 void fake_repair_make(struct fake_world *world, bool only_manifests);
@@ -260,9 +267,9 @@ struct etcd_client {
 };
 
 /*
- * fake_peers.c: a cluster that serves, and has the world's one node as a member with a CORRUPT alarm.
- * fake_peers_start_empty() is what an etcd without data does there.  fake_peers_wrong() says what is
- * wrong with the membership after a run that is done, or undone; NULL: nothing.
+ * fake_peers.c: a cluster that serves, and has the world's one node as a member with a CORRUPT
+ * alarm.  fake_peers_start_empty() is what an etcd without data does there.  fake_peers_wrong()
+ * says what is wrong with the membership after a run that is done, or undone; NULL: nothing.
  */
 #define FAKE_PEER "https://peer"
 enum { FAKE_OLD_MEMBER = 9 };

@@ -1,6 +1,6 @@
 /*
- * fake_peers: the two members that the world's one node joins.  Linked in place of membership.c.  What
- * they list is in the node's fake_machine, so that it outlives a process that is killed.
+ * fake_peers: the two members that the world's one node joins.  Linked in place of membership.c.
+ * What they list is in the node's fake_machine, so that it outlives a process that is killed.
  */
 #include "base/mem.h"
 #include "base/yaml.h"
@@ -31,7 +31,9 @@ void fake_peers_make(struct fake_world *world)
 	world->join = yaml_parse(arena, text, strlen(text), 4096, &err);
 }
 
-/* A request is a command, too: it makes the fake kubelet tick, and gives a fault a place to strike. */
+/*
+ * A request is a command, too: it makes the fake kubelet tick, and gives a fault a place to strike.
+ */
 int fake_peers_ask(struct node *node, uint64_t deadline, struct err *err)
 {
 	return node_run(node, argv("true"), deadline, NULL, err);

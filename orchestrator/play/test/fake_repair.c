@@ -1,6 +1,6 @@
 /*
- * fake_repair: nodes with a wrong CA key and an expired certificate, and what a repair asks of them.
- * e2e/scripts.bats runs the real scripts.
+ * fake_repair: nodes with a wrong CA key and an expired certificate, and what a repair asks of
+ * them.  e2e/scripts.bats runs the real scripts.
  */
 #include "base/mem.h"
 #include "fake_files.h"

@@ -108,7 +108,9 @@ size_t matrix_play_all(const char *playbook, const struct matrix_strides *stride
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
 		struct matrix matrix = all[i];
-		/* The first matrix has a fault in every command, so the other layouts add little. */
+		/*
+		 * The first matrix has a fault in every command, so the other layouts add little.
+		 */
 		const bool needs_sanitizers = is_long || !restore || i == 0 || matrix.undo;
 		if ((alone && matrix.nodes > (matrix.layout & FAKE_SPLIT ? 2u : 1u)) ||
 		    !matrix.stride ||

@@ -43,13 +43,19 @@ static bool report_failure(const struct stage *stage, struct tally *tally, const
 	return false;
 }
 
-/* In every third case, the process that resumes finds a quorum if the run found none, or the reverse. */
+/*
+ * In every third case, the process that resumes finds a quorum if the run found none, or the
+ * reverse.
+ */
 static bool quorum_changes(const struct stage *stage)
 {
 	return stage->number % 3 == 1 && stage->other_book.count != stage->book.count;
 }
 
-/* A copy without what a run notes of the cluster's state, if two processes have seen it differently. */
+/*
+ * A copy without what a run notes of the cluster's state, if two processes have seen it
+ * differently.
+ */
 static char *comparable(const struct stage *stage, const char *tree)
 {
 	char *copy = mem_strdup(tree), *at;

@@ -1,6 +1,6 @@
 /*
- * test_matrix_repair: the fault matrices of the runs that bring files: repair files, which has the steps
- * of repair certs, and restore --with-files.  And what happens when a pod does not come back.
+ * test_matrix_repair: the fault matrices of the runs that bring files: repair files, which has the
+ * steps of repair certs, and restore --with-files.  And what happens when a pod does not come back.
  */
 #include "base/test/check.h"
 #include "fake_clock.h"

@@ -1,6 +1,6 @@
 /*
- * test_matrix_replace: the fault matrices of playbooks/repair-node.yaml and repair-blank.yaml; and what
- * happens when it is etcd that fails.
+ * test_matrix_replace: the fault matrices of playbooks/repair-node.yaml and repair-blank.yaml; and
+ * what happens when it is etcd that fails.
  */
 #include "base/test/check.h"
 #include "base/yaml.h"

@@ -1,6 +1,7 @@
 /*
- * test_matrix_stays: faults that nobody fixes: over the restored data an API server never gets ready, no controller takes its
- * lease, or the load balancer never answers.  A run must end all the same, or say which command ends it: that very command is run.
+ * test_matrix_stays: faults that nobody fixes: over the restored data an API server never gets
+ * ready, no controller takes its lease, or the load balancer never answers.  A run must end all the
+ * same, or say which command ends it: that very command is run.
  */
 #include "base/test/check.h"
 #include "fake_clock.h"

@@ -248,8 +248,8 @@ static void test_after_the_commit(void)
 }
 
 /*
- * Somebody else goes on with the run, as the API servers stop: this process makes no change more, and
- * undoes nothing.
+ * Somebody else goes on with the run, as the API servers stop: this process makes no change more,
+ * and undoes nothing.
  */
 static void take_over(void *arg, size_t number, size_t of, const struct playbook_step *step,
 		      bool undo)
@@ -357,7 +357,10 @@ static int cancelled_open(struct node *node, uint64_t deadline, struct err *err)
 	return err_set(err, ERR_CANCELLED, "interrupted");
 }
 
-/* The looking steps change nothing; a node that was not read has no part in them, and does not stop the others. */
+/*
+ * The looking steps change nothing; a node that was not read has no part in them, and does not stop
+ * the others.
+ */
 static void test_look(void)
 {
 	scoped(arena) struct arena *arena = arena_new();

@@ -43,8 +43,8 @@ int age_identities_add(struct age_identities *identities, const char *text, stru
 void age_recipient_text(const uint8_t recipient[AGE_KEY], char out[AGE_RECIPIENT_TEXT]);
 
 /*
- * Names a set of recipients, whatever their order: the SHA-256 of the sorted keys in hex, or "none" if
- * there are none.  An age file does not show its recipients, so this is recorded beside it.
+ * Names a set of recipients, whatever their order: the SHA-256 of the sorted keys in hex, or "none"
+ * if there are none.  An age file does not show its recipients, so this is recorded beside it.
  */
 void age_recipients_hash(const struct age_recipients *recipients, char out[AGE_RECIPIENTS_HASH]);
 

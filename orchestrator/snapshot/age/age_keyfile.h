@@ -17,7 +17,9 @@ int age_recipients_file(struct age_recipients *recipients, const char *path, str
 /* Like age_recipients_file(). Unsupported identity types are skipped with a warning. */
 int age_identities_file(struct age_identities *identities, const char *path, struct err *err);
 
-/* The same, and adds the file's lines to `comments` (may be NULL); all but comments become empty. */
+/*
+ * The same, and adds the file's lines to `comments` (may be NULL); all but comments become empty.
+ */
 int age_identities_and_comments(struct age_identities *identities, const char *path,
 				struct buf *comments, struct err *err);
 
@@ -31,7 +33,10 @@ int age_identities_files(struct age_identities *identities, const char *const *p
  */
 int age_passphrase_file(const char *path, struct buf *out, struct err *err);
 
-/* Syncs the text to a new file with mode 0600 ("-": standard output).  -1: CONFIG (it exists), FILE. */
+/*
+ * Syncs the text to a new file with mode 0600 ("-": standard output).  -1: CONFIG (it exists),
+ * FILE.
+ */
 int age_keyfile_create(const char *path, const struct buf *text, struct err *err);
 
 /* Writes the identity as age-keygen does, by age_keyfile_create(). */

@@ -1,6 +1,6 @@
 /*
- * test_age_stream: what age_encrypt writes age_decrypt reads; and whatever is done to a file on the way
- * is found.
+ * test_age_stream: what age_encrypt writes age_decrypt reads; and whatever is done to a file on the
+ * way is found.
  */
 #include "base/mem.h"
 #include "base/test/check.h"

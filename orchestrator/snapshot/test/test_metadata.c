@@ -1,6 +1,6 @@
 /*
- * test_metadata: a metadata file written and read back is the same; what is not in order is refused, never
- * repaired.
+ * test_metadata: a metadata file written and read back is the same; what is not in order is
+ * refused, never repaired.
  */
 #include "base/test/check.h"
 #include "snapshot/metadata.h"

@@ -1,7 +1,7 @@
 /*
- * test_thread_stage: the same bytes, in the same order, whatever the pieces; work on both sides at once,
- * and never more between them than there is room for; an error of the next stage comes back; what
- * was dropped is not passed on.
+ * test_thread_stage: the same bytes, in the same order, whatever the pieces; work on both sides at
+ * once, and never more between them than there is room for; an error of the next stage comes back;
+ * what was dropped is not passed on.
  */
 #include "base/digest.h"
 #include "base/test/check.h"

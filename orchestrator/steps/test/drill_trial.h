@@ -1,5 +1,6 @@
 /*
- * drill_trial: the real drill playbook on three fake nodes, or another, which must be as before at its end, whatever came of it.
+ * drill_trial: the real drill playbook on three fake nodes, or another, which must be as before at
+ * its end, whatever came of it.
  */
 #pragma once
 

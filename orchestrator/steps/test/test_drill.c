@@ -1,5 +1,6 @@
 /*
- * test_drill: the real drill playbook on three fake nodes: what it proves, what it refuses, and that nothing is left.
+ * test_drill: the real drill playbook on three fake nodes: what it proves, what it refuses, and
+ * that nothing is left.
  */
 #include "base/mem.h"
 #include "drill_trial.h"
@@ -43,7 +44,10 @@ static void test_not_counted(void)
 	trial_close(&t);
 }
 
-/* A group that does not answer may have what is in the snapshot; one served elsewhere has nothing of it. */
+/*
+ * A group that does not answer may have what is in the snapshot; one served elsewhere has nothing
+ * of it.
+ */
 static void test_unanswered(void)
 {
 	static struct object_count counts[] = { { .resource = "pods", .count = 2 },
@@ -166,7 +170,10 @@ static void test_slow_secret(void)
 	}
 }
 
-/* Whoever removes what a dead one left may have the nodes in another order: no server of it goes on where the first one was. */
+/*
+ * Whoever removes what a dead one left may have the nodes in another order: no server of it goes on
+ * where the first one was.
+ */
 static void test_other_order(void)
 {
 	struct node turned[NODES];

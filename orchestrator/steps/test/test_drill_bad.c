@@ -1,6 +1,7 @@
 /*
- * test_drill_bad: what a drill meets that is not as it should be: a node without room, memory or free ports, a snapshot that its etcd
- * does not take or that brings something along, programs that do not serve, nodes that die, another run.  It says so; nothing is left.
+ * test_drill_bad: what a drill meets that is not as it should be: a node without room, memory or
+ * free ports, a snapshot that its etcd does not take or that brings something along, programs that
+ * do not serve, nodes that die, another run.  It says so; nothing is left.
  */
 #include "drill_trial.h"
 
@@ -53,7 +54,10 @@ static void test_no_room(void)
 		struct fake_answer answer;
 		const char *message;
 	} cases[] = {
-		/* two WAL segments and room to breathe, and the programs; one more where the API server is */
+		/*
+		 * two WAL segments and room to breathe, and the programs; one more where the API
+		 * server is
+		 */
 		{ 2,
 		  { "--output=avail /var/lib/etcd", 0, "Avail\n335544319\n", { 0 } },
 		  "cp-3: check-drill: /var/lib/etcd ...319 MiB free...320 MiB" },
@@ -152,7 +156,10 @@ static void test_alarms(void)
 	check_fails(&t, PLAY_UNDONE, "wait-drill: ...new alarm: NOSPACE");
 }
 
-/* As a member whose certificate is of etcd's user root, and as one of a user who may not ask for hashes. */
+/*
+ * As a member whose certificate is of etcd's user root, and as one of a user who may not ask for
+ * hashes.
+ */
 static void test_auth(void)
 {
 	struct trial t;
@@ -294,7 +301,10 @@ static void test_programs(void)
 	CHECK_HAS(t.err.hint, "port 12380");
 }
 
-/* Processes of a pod that have the names and arguments of the real ones, and come first: nothing of theirs is copied. */
+/*
+ * Processes of a pod that have the names and arguments of the real ones, and come first: nothing of
+ * theirs is copied.
+ */
 static void test_decoys(void)
 {
 	struct trial t;

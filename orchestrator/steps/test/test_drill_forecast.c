@@ -1,4 +1,7 @@
-/* test_drill_forecast: what a drill has measured, and what it cannot, make a restore's time without an API. */
+/*
+ * test_drill_forecast: what a drill has measured, and what it cannot, make a restore's time without
+ * an API.
+ */
 #include "base/test/check.h"
 #include "steps/drill.h"
 
@@ -20,7 +23,9 @@ static void test_parts(void)
 	CHECK_INT(down(1, 20, 300, 0), FIXED + 321);
 }
 
-/* One after another, each has its own start, and its kubelet's; the waiting for all is there once. */
+/*
+ * One after another, each has its own start, and its kubelet's; the waiting for all is there once.
+ */
 static void test_turns(void)
 {
 	CHECK_INT(down(800, 500, 7300, 3), FIXED + 3 * 800 + 2 * 1200 + 500 + 7300);

@@ -1,6 +1,6 @@
 /*
- * test_drill_why_ended: processes of a drill that end in its middle: which one, and whether it was for want of memory, is said at once, and
- * everything is undone.
+ * test_drill_why_ended: processes of a drill that end in its middle: which one, and whether it was
+ * for want of memory, is said at once, and everything is undone.
  */
 #include "drill_trial.h"
 #include "play/test/fake_clock.h"
@@ -55,7 +55,10 @@ static void test_kernel_log(void)
 		  SCRATCH_OVER_LIMIT },
 		{ "[ 9.1] Task in /a/" ETCD_UNIT " killed as a result of limit of /a\n",
 		  SCRATCH_NO_MEMORY },
-		/* another process of this drill; another drill; a bystander of ours; words of systemd */
+		/*
+		 * another process of this drill; another drill; a bystander of ours; words of
+		 * systemd
+		 */
 		{ OOM "MEMCG" SETS "oom_memcg=/" API_UNIT TASK(API_UNIT), SCRATCH_EXITED },
 		{ OOM "MEMCG" SETS "oom_memcg=/x-" ETCD_UNIT TASK("x-" ETCD_UNIT), SCRATCH_EXITED },
 		{ OOM "NONE,nodemask=(null),cpuset=" ETCD_UNIT

@@ -204,7 +204,9 @@ static void test_static_pod(void)
 	rmdir(other);
 }
 
-/* A busy node has more connections than fit into an answer: only those that listen are asked for. */
+/*
+ * A busy node has more connections than fit into an answer: only those that listen are asked for.
+ */
 static void test_only_listeners(void)
 {
 	scoped(buf) struct buf list = BUF_INIT(SOCKETS_MAX);
@@ -224,7 +226,9 @@ static void test_only_listeners(void)
 	close(server);
 }
 
-/* Where pgrep is missing nobody has looked: that is not "nothing runs".  kubelet is stopped there. */
+/*
+ * Where pgrep is missing nobody has looked: that is not "nothing runs".  kubelet is stopped there.
+ */
 static void test_no_pgrep(void)
 {
 	struct err err = ERR_INIT;

@@ -171,8 +171,8 @@ static void test_tidy(void)
 }
 
 /*
- * Who goes on with a run takes it where it has the lock, or has left its directory; elsewhere nothing
- * is made.
+ * Who goes on with a run takes it where it has the lock, or has left its directory; elsewhere
+ * nothing is made.
  */
 static void test_take_over(void)
 {

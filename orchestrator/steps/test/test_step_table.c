@@ -168,7 +168,9 @@ static void test_space_beside_lock(void)
 	fake_world_close(&world);
 }
 
-/* What fits below the quota without its free pages is built without them; what does not is refused. */
+/*
+ * What fits below the quota without its free pages is built without them; what does not is refused.
+ */
 static void test_quota(void)
 {
 	struct fake_data data;

@@ -207,8 +207,8 @@ static void test_stray(void)
 }
 
 /*
- * The same in a WAL directory of its own, when the old files are away: a stray's file has the name of
- * a new one.
+ * The same in a WAL directory of its own, when the old files are away: a stray's file has the name
+ * of a new one.
  */
 static void test_stray_wal(void)
 {

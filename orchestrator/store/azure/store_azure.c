@@ -1,7 +1,7 @@
 /*
  * store_azure: the driver of azure://container/prefix (store.h).  Azure Blob is a dialect of the S3
- * driver, which has the retries, the downloads that resume, and the threads of an upload.  A bucket is
- * a container here, an object a block blob, and a part a block.
+ * driver, which has the retries, the downloads that resume, and the threads of an upload.  A bucket
+ * is a container here, an object a block blob, and a part a block.
  */
 #include "base/log.h"
 #include "base/tree.h"
@@ -142,9 +142,9 @@ static int read_page(struct arena *arena, const struct buf *text, struct s3_list
 /* --- a blob of several blocks */
 
 /*
- * The put's random id and the block's number.  All writers of a name share its uncommitted blocks, so
- * with the numbers alone a blob could be mixed of two uploads.  The ids must be Base64, and of one
- * length, which these 40 digits are.
+ * The put's random id and the block's number.  All writers of a name share its uncommitted blocks,
+ * so with the numbers alone a blob could be mixed of two uploads.  The ids must be Base64, and of
+ * one length, which these 40 digits are.
  */
 #define BLOCK_ID "%s%08u"
 

@@ -1,6 +1,6 @@
 /*
- * s3_amazon: the dialect of S3 itself: the address of a bucket, and signed requests.  The error for a
- * refused request names the key id, region and endpoint, and says what to do.
+ * s3_amazon: the dialect of S3 itself: the address of a bucket, and signed requests.  The error for
+ * a refused request names the key id, region and endpoint, and says what to do.
  */
 #include "store/s3/s3_request.h"
 

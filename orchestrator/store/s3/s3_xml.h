@@ -1,7 +1,7 @@
 /*
- * s3_xml: the XML documents that S3, STS and Azure Blob send, and those that we send.  Answers are not
- * trusted: sizes, depth and counts are limited, and a document type is refused, as it could define
- * entities.
+ * s3_xml: the XML documents that S3, STS and Azure Blob send, and those that we send.  Answers are
+ * not trusted: sizes, depth and counts are limited, and a document type is refused, as it could
+ * define entities.
  */
 #pragma once
 

@@ -1,7 +1,8 @@
 /*
  * store_s3: shared by the files of the S3 driver: store_s3.c reads, lists and removes,
  * store_s3_put.c writes, store_s3_abort.c removes unfinished uploads,
- * store_s3_versions.c reads the bucket as it was.  The driver of Azure Blob is a dialect of this one.
+ * store_s3_versions.c reads the bucket as it was.  The driver of Azure Blob is a dialect of this
+ * one.
  */
 #pragma once
 
@@ -16,7 +17,9 @@ enum { S3_PART_SIZE = 16 * 1024 * 1024, S3_PART_LEAST = 5 * 1024 * 1024, S3_PART
 struct s3_put;
 struct s3_part;
 
-/* How a service lists objects, and takes large ones.  struct s3_dialect has what a request needs. */
+/*
+ * How a service lists objects, and takes large ones.  struct s3_dialect has what a request needs.
+ */
 struct store_s3_dialect {
 	int (*open)(const char *bucket, const struct store_settings *settings, struct s3 *out,
 		    struct err *err);

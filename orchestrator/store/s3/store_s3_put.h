@@ -47,8 +47,8 @@ struct s3_commit {
 };
 
 /*
- * Sends it, and checks that the object is ours and complete, even if an answer was lost.  With is_new
- * an existing object stays.  -1: STORE ("already exists"), or as s3_do().
+ * Sends it, and checks that the object is ours and complete, even if an answer was lost.  With
+ * is_new an existing object stays.  -1: STORE ("already exists"), or as s3_do().
  */
 int store_s3_put_commit(struct s3_put *put, const struct s3_commit *commit, bool is_new,
 			struct err *err);

@@ -1,6 +1,6 @@
 /*
- * store_s3_versions: reads a versioned bucket as it was at an earlier time.  There a DELETE only adds a
- * marker and a PUT only adds a version, so under Object Lock nobody can take away that view.
+ * store_s3_versions: reads a versioned bucket as it was at an earlier time.  There a DELETE only
+ * adds a marker and a PUT only adds a version, so under Object Lock nobody can take away that view.
  */
 #include "store/s3/store_s3.h"
 

@@ -218,7 +218,8 @@ static void test_replaced(void)
 }
 
 /*
- * Objects with names like ours that no metadata names, but not if an unreadable metadata may name them.
+ * Objects with names like ours that no metadata names, but not if an unreadable metadata may name
+ * them.
  */
 static void test_strays(void)
 {

@@ -1,5 +1,6 @@
 /*
- * test_open_snapshot: a snapshot in a store that has a metadata file is not used without it; where it is decompressed to.
+ * test_open_snapshot: a snapshot in a store that has a metadata file is not used without it; where
+ * it is decompressed to.
  */
 #include "base/mem.h"
 #include "base/test/check.h"
@@ -64,7 +65,9 @@ int memfd_create(const char *name, unsigned flags)
 	return like_macos ? -1 : (int)syscall(SYS_memfd_create, name, flags);
 }
 
-/* Nothing is left of a snapshot that is decompressed to a disk; until then it can be opened again. */
+/*
+ * Nothing is left of a snapshot that is decompressed to a disk; until then it can be opened again.
+ */
 static void test_no_memory_file(struct options *opts, const char *path, const char *dir)
 {
 	struct err err = ERR_INIT;
@@ -97,7 +100,10 @@ static void test_no_memory_file(struct options *opts, const char *path, const ch
 	like_macos = false;
 }
 
-/* A member's own file, which is longer than its pages say and has no hash: whole pages get one, others do not. */
+/*
+ * A member's own file, which is longer than its pages say and has no hash: whole pages get one,
+ * others do not.
+ */
 static void test_no_hash(void)
 {
 	struct bolt_want want = { .revision = 42 };

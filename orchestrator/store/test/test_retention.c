@@ -407,8 +407,8 @@ static void test_brake(void)
 }
 
 /*
- * A defragmentation shrinks the file, and lost data does not.  Old metadata files only have the size of
- * the file.
+ * A defragmentation shrinks the file, and lost data does not.  Old metadata files only have the
+ * size of the file.
  */
 static void test_in_use(void)
 {

@@ -1,6 +1,6 @@
 /*
- * test_verify: which checks hold for which metadata, how they are printed, and that a wrong hash is reported before all that
- * follows from it.
+ * test_verify: which checks hold for which metadata, how they are printed, and that a wrong hash is
+ * reported before all that follows from it.
  */
 #include "base/digest.h"
 #include "base/mem.h"

@@ -136,7 +136,9 @@ static void test_members_that_joined_count(void)
 	CHECK_STR(all_of(1, &wal, 1), "1: 11 pending");
 }
 
-/* Figure 8 of the Raft paper: the rival may still be elected, unless the others have a newer entry. */
+/*
+ * Figure 8 of the Raft paper: the rival may still be elected, unless the others have a newer entry.
+ */
 static void test_a_majority_with_a_newer_rival(void)
 {
 	struct made_wal wals[3];

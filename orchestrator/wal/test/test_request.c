@@ -11,7 +11,9 @@ static struct bolt_slice nested(struct bolt_slice txn)
 	return bytes(WAL_TXN, bytes(WAL_TXN_FAILURE, bytes(4, r.body)));
 }
 
-/* Fields 4 to 6 of a comparison: a version, the revision of the creation, that of the last change. */
+/*
+ * Fields 4 to 6 of a comparison: a version, the revision of the creation, that of the last change.
+ */
 static struct bolt_slice compares(unsigned field, uint64_t value)
 {
 	const struct bolt_slice header = bytes(100, number(6, 500));

@@ -1,5 +1,6 @@
 /*
- * test_prune: which snapshots may be removed at all; what retention says of them is in test_retention.
+ * test_prune: which snapshots may be removed at all; what retention says of them is in
+ * test_retention.
  */
 #include "base/test/check.h"
 #include "plugin/catalog/prune.h"
@@ -121,7 +122,10 @@ static void test_future(void)
 	CHECK_HAS(said, "late is skipped");
 }
 
-/* kubeadm calls the copy of a cluster as it calls the cluster; a cluster with a new CA looks the same. */
+/*
+ * kubeadm calls the copy of a cluster as it calls the cluster; a cluster with a new CA looks the
+ * same.
+ */
 static void test_copy(void)
 {
 	struct made m = { .catalog.count = 0 }, again;
@@ -164,7 +168,9 @@ static void test_signers(void)
 	}
 }
 
-/* What the newest snapshot needs, and then the keys in the files of each; NULL: they are not known. */
+/*
+ * What the newest snapshot needs, and then the keys in the files of each; NULL: they are not known.
+ */
 static void test_encryption_keys(void)
 {
 	static const char *const cases[][6] = {
@@ -193,7 +199,9 @@ static void test_encryption_keys(void)
 	}
 }
 
-/* 3 is kept for its files.  The key that it needs itself is in those of 2, which needs that of 1. */
+/*
+ * 3 is kept for its files.  The key that it needs itself is in those of 2, which needs that of 1.
+ */
 static void test_keys_of_kept_keys(void)
 {
 	static const char *const snapshots[][3] = { { "0", "a", "" },

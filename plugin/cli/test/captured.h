@@ -1,5 +1,6 @@
 /*
- * captured: what a test prints to a stream between take_begin and take_end, as text; valid until the next take_end.
+ * captured: what a test prints to a stream between take_begin and take_end, as text; valid until
+ * the next take_end.
  */
 #pragma once
 

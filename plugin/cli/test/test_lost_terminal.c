@@ -1,5 +1,6 @@
 /*
- * test_lost_terminal: a run goes on when its terminal or the reader of its output has gone away, or when the disk is full.
+ * test_lost_terminal: a run goes on when its terminal or the reader of its output has gone away, or
+ * when the disk is full.
  */
 #include "base/test/check.h"
 #include "plugin/cli/output.h"

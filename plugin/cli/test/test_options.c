@@ -11,7 +11,10 @@
 
 enum { WORDS_MAX = 16 };
 
-/* Splits a line at spaces; _ is an empty argument.  Strings in `opts` are valid until the next call. */
+/*
+ * Splits a line at spaces; _ is an empty argument.  Strings in `opts` are valid until the next
+ * call.
+ */
 static int parse(const char *line, struct options *opts, struct err *err)
 {
 	static char text[500];
@@ -395,7 +398,10 @@ static void test_help(void)
 	CHECK(!strstr(text, "--nodes"));
 }
 
-/* A line of the help that is too long, or a flag that neither it nor `options` shows, would be a hole in the table. */
+/*
+ * A line of the help that is too long, or a flag that neither it nor `options` shows, would be a
+ * hole in the table.
+ */
 static void test_help_whole(void)
 {
 	struct options opts;

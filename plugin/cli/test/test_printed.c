@@ -97,7 +97,9 @@ static size_t word_length(const char *at)
 	return (size_t)(end - at);
 }
 
-/* A variable, a format specifier or a name in capitals becomes "0", which every kind of flag takes. */
+/*
+ * A variable, a format specifier or a name in capitals becomes "0", which every kind of flag takes.
+ */
 static char *fill_in(struct arena *arena, char *word)
 {
 	char *equals = *word == '-' ? strchr(word, '=') : NULL, *value = equals ? equals + 1 : word;
@@ -118,7 +120,9 @@ static const struct flag *open_flag(int count, char *words[])
 	return options_parse(count, words, &opts, &ignored) ? opts.incomplete : NULL;
 }
 
-/* In a sentence the command line ends before the first plain word that can be no argument or value. */
+/*
+ * In a sentence the command line ends before the first plain word that can be no argument or value.
+ */
 static bool is_prose(int count, char *words[], const char *word)
 {
 	const struct flag *flag = open_flag(count, words);
@@ -228,7 +232,9 @@ static void check_commands(const struct source *s)
 		}
 }
 
-/* Commands without the program's name: `restore --at last` in a page, "resume %s --undo" in a hint. */
+/*
+ * Commands without the program's name: `restore --at last` in a page, "resume %s --undo" in a hint.
+ */
 static void check_short_commands(const struct source *s)
 {
 	for (const struct command *const *c = commands; *c; c++)

@@ -1,5 +1,6 @@
 /*
- * test_inspect_print: what `inspect` prints of facts that are made up here: hostile names, too many of them, no metadata.
+ * test_inspect_print: what `inspect` prints of facts that are made up here: hostile names, too many
+ * of them, no metadata.
  */
 #include "base/json.h"
 #include "base/mem.h"

@@ -1,4 +1,7 @@
-/* test_rebuild_end: what the first node has in its files reaches neither other hosts nor the user's kubectl. */
+/*
+ * test_rebuild_end: what the first node has in its files reaches neither other hosts nor the user's
+ * kubectl.
+ */
 #include "plugin/rebuild/rebuild.h"
 
 #include "base/file.h"

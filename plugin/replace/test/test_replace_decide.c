@@ -5,8 +5,8 @@
 #include <ctype.h>
 
 /*
- * Member i has the id i + 1, the name "a", "b", ..., and the address 10.0.0.(i + 1).  The first is the
- * one to replace.  A capital letter means that etcd does not list the member.
+ * Member i has the id i + 1, the name "a", "b", ..., and the address 10.0.0.(i + 1).  The first is
+ * the one to replace.  A capital letter means that etcd does not list the member.
  *
  *   w  works                   d  is down           n  has no leader
  *   c  has a CORRUPT alarm     l  is a learner      u  is a learner that has never started

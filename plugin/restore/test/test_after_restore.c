@@ -1,5 +1,6 @@
 /*
- * test_after_restore: what the end of a run says of what was not compared, and the plan of what nobody would tell.
+ * test_after_restore: what the end of a run says of what was not compared, and the plan of what
+ * nobody would tell.
  */
 #include "base/test/check.h"
 #include "kube/stored_object.h"
@@ -60,7 +61,9 @@ static void refuse_all(void)
 	made.plan.nodes[0].hash_refused = made.plan.nodes[1].hash_refused = true;
 }
 
-/* Of a restore and of a rollback, each with what was seen in its place; the report says the same. */
+/*
+ * Of a restore and of a rollback, each with what was seen in its place; the report says the same.
+ */
 static void test_hash_refused(void)
 {
 	run_open(MADE_DONE);
@@ -132,7 +135,10 @@ static void test_not_asked(void)
 	run_close();
 }
 
-/* Rights that the snapshot lacks matter where the cluster has them now; who is not asked may have them. */
+/*
+ * Rights that the snapshot lacks matter where the cluster has them now; who is not asked may have
+ * them.
+ */
 static void test_rights(void)
 {
 	struct after_restore *after = &made.plan.after;

@@ -1,5 +1,6 @@
 /*
- * test_missing_members: members on none of the nodes: when a command refuses them, what it advises, and when they may be left out.
+ * test_missing_members: members on none of the nodes: when a command refuses them, what it advises,
+ * and when they may be left out.
  */
 #include "base/test/check.h"
 #include "node/test/node_dir.h"
@@ -63,7 +64,10 @@ static void test_hints(void)
 	}
 }
 
-/* A member that was never started has no name: only resume takes it for the one that --without names. */
+/*
+ * A member that was never started has no name: only resume takes it for the one that --without
+ * names.
+ */
 static void test_never_started(void)
 {
 	struct options opts = { .without.assume_down = true };
@@ -180,7 +184,10 @@ static void test_switched_off(void)
 	ssh_command = NULL;
 }
 
-/* Of a member whose node was not read when the snapshot was taken the metadata has the name and the URL: it is missed all the same. */
+/*
+ * Of a member whose node was not read when the snapshot was taken the metadata has the name and the
+ * URL: it is missed all the same.
+ */
 static void test_metadata(void)
 {
 	struct options opts = { .command = "restore" };
@@ -200,7 +207,10 @@ static void test_metadata(void)
 enum { SILENT, ANSWERS, METADATA };
 enum { TOLD_MAX = 400 };
 
-/* `restore --without NAME` on the nodes cp-1 and cp-2, both read, of a cluster of which that much is known. */
+/*
+ * `restore --without NAME` on the nodes cp-1 and cp-2, both read, of a cluster of which that much
+ * is known.
+ */
 static int leave_out_one(const char *name, int known, bool assume, char told[TOLD_MAX],
 			 struct err *err)
 {
@@ -287,7 +297,10 @@ static void test_no_member_any_more(void)
 	CHECK_INT(err.code, ERR_UNSAFE);
 }
 
-/* Without a list of members nobody knows whether one is missing: a warning when etcd's auth refuses the list, an error when a member answers. */
+/*
+ * Without a list of members nobody knows whether one is missing: a warning when etcd's auth refuses
+ * the list, an error when a member answers.
+ */
 static void test_no_list(void)
 {
 	struct options opts = { .command = "rollback" };

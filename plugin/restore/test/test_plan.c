@@ -12,7 +12,10 @@ static void test_changes(void)
 	static const struct earlier_bump bumps[] = { { 2000150, 1000070 }, { 100, 1000050 } };
 
 	CHECK_INT(plan_count_changes(100, 140, NULL, 0), 40);
-	/* 20 since the newest restore, whose snapshot was taken 50 after the one that is restored now */
+	/*
+	 * 20 since the newest restore, whose snapshot was taken 50 after the one that is restored
+	 * now
+	 */
 	CHECK_INT(plan_count_changes(2000100, 3000240, bumps, 1), 70);
 	/* two of them since the snapshot */
 	CHECK_INT(plan_count_changes(100, 3000240, bumps, 2), 20 + 2000150 - 1000150);

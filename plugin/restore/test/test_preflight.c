@@ -1,5 +1,6 @@
 /*
- * test_preflight: every check is made on every node, whatever fails on another; and what cannot be checked has a reason.
+ * test_preflight: every check is made on every node, whatever fails on another; and what cannot be
+ * checked has a reason.
  */
 #include "base/mem.h"
 #include "base/test/check.h"
@@ -200,7 +201,10 @@ static void check_all(struct options *opts, struct err *err)
 	printed = take_end(stderr);
 }
 
-/* One of each: read, of another cluster, with a manifest that cannot be read, silent since it was read. */
+/*
+ * One of each: read, of another cluster, with a manifest that cannot be read, silent since it was
+ * read.
+ */
 static void test_each(void)
 {
 	struct options opts = { .command = "restore" };
@@ -248,7 +252,10 @@ static void test_each(void)
 	close_cluster();
 }
 
-/* A member on none of the nodes stands beside the nodes' checks; with the API dead and an unread node nobody can tell. */
+/*
+ * A member on none of the nodes stands beside the nodes' checks; with the API dead and an unread
+ * node nobody can tell.
+ */
 static void test_members(void)
 {
 	struct options opts = { .command = "restore" };
@@ -280,8 +287,9 @@ static void test_members(void)
 }
 
 /*
- * The data of every member was deleted.  The control plane that kubeadm made first begins a new cluster, which lists only itself: all members of
- * the metadata are to be restored, and none may be forgotten.
+ * The data of every member was deleted.  The control plane that kubeadm made first begins a new
+ * cluster, which lists only itself: all members of the metadata are to be restored, and none may be
+ * forgotten.
  */
 static void test_lost_data(void)
 {

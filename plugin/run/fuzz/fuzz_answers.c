@@ -1,6 +1,7 @@
 /*
- * fuzz_answers: the node is the attacker (hostile_node.h).  Every step, and whatever reads what runs have left on a node (run_state.c, list_runs.c), asks
- * nodes that answer what the input says: it ends by its deadline, with an error that has words, or with what can be believed.
+ * fuzz_answers: the node is the attacker (hostile_node.h).  Every step, and whatever reads what
+ * runs have left on a node (run_state.c, list_runs.c), asks nodes that answer what the input says:
+ * it ends by its deadline, with an error that has words, or with what can be believed.
  */
 #include "plugin/run/fuzz/hostile_node.h"
 #include "plugin/run/list_runs.h"

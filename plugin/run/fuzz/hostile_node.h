@@ -1,9 +1,11 @@
 /*
- * hostile_node: a node whose answers come out of the fuzzer's input: of each command, of etcd and of the API server.  A byte says whether the answer
- * is what a node would say, or the text that follows in the input.  Its time is ours (the Makefile puts these functions in the place of the real ones).
+ * hostile_node: a node whose answers come out of the fuzzer's input: of each command, of etcd and
+ * of the API server.  A byte says whether the answer is what a node would say, or the text that
+ * follows in the input.  Its time is ours (the Makefile puts these functions in the place of the
+ * real ones).
  *
- * Whatever is sent to it is looked at: nobody asks for ever, and no command has a path that is not plain, or changes something outside of the
- * directories of a run.  What does not hold aborts.
+ * Whatever is sent to it is looked at: nobody asks for ever, and no command has a path that is not
+ * plain, or changes something outside of the directories of a run.  What does not hold aborts.
  */
 #pragma once
 
@@ -154,8 +156,8 @@ static void check_path(const char *path, bool changes, bool removes)
 }
 
 /*
- * Looking may go wherever the node says that its data is; but a path is a plain one.  What changes something stays in the run's directories; only
- * the last word of `install` is changed.
+ * Looking may go wherever the node says that its data is; but a path is a plain one.  What changes
+ * something stays in the run's directories; only the last word of `install` is changed.
  */
 static void check_words(const char *const args[])
 {

@@ -20,7 +20,8 @@ struct report {
 	uint64_t revision_before;        /* of the live cluster; 0: not known */
 	const char *next;                /* what the user may want to do now; NULL: nothing */
 	const char *
-		done_text; /* what a run that is done has achieved; NULL: the cluster serves its data */
+		/* what a run that is done has achieved; NULL: the cluster serves its data */
+		done_text;
 	const struct progress *progress;
 	bool earlier; /* an earlier process began the run */
 	bool undo;    /* the user asked to undo the run */

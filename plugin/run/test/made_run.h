@@ -1,5 +1,6 @@
 /*
- * made_run: made-up runs and drills, as if they had been played, for tests of the report and for e2e/programs/report.
+ * made_run: made-up runs and drills, as if they had been played, for tests of the report and for
+ * e2e/programs/report.
  */
 #pragma once
 
@@ -126,7 +127,10 @@ static inline void made_snapshot(struct plan *plan)
 	plan->ctx.bump_revision = 1000038;
 }
 
-/* Fills in what wait-etcd and wait-apiserver note.  The first API server stops at `stopped` and is ready at `ready`. */
+/*
+ * Fills in what wait-etcd and wait-apiserver note.  The first API server stops at `stopped` and is
+ * ready at `ready`.
+ */
 static inline void made_served(struct made_run *made, uint64_t stopped, uint64_t ready)
 {
 	for (size_t i = 0; i < made->discovery.cluster.count; i++) {

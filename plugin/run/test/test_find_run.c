@@ -1,6 +1,6 @@
 /*
- * test_find_run: with which members an earlier run can go on: those that it was begun with, and without one that is gone for good only in the
- * direction that is still possible.
+ * test_find_run: with which members an earlier run can go on: those that it was begun with, and
+ * without one that is gone for good only in the direction that is still possible.
  */
 #include "base/test/check.h"
 #include "plugin/cli/options.h"
@@ -201,7 +201,9 @@ static void test_without(void)
 	make_run("restore", "m3", PHASE_ETCD_STARTED);
 	earlier.journal.committed = true;
 	check_goes_on("m3");
-	/* which had it noted nowhere, and went back: another node dies, and that is led to its end */
+	/*
+	 * which had it noted nowhere, and went back: another node dies, and that is led to its end
+	 */
 	make_run("restore", "m3", PHASE_ETCD_STARTED);
 	earlier.journal.committed = earlier.undoing = opts.run.undo = true;
 	check_goes_on("m3");
@@ -296,7 +298,10 @@ static void test_two(void)
 	check_refused("members have changed", "name all nodes");
 }
 
-/* Three nodes, of which the last two still have the run; the first is of a cluster with these voters. */
+/*
+ * Three nodes, of which the last two still have the run; the first is of a cluster with these
+ * voters.
+ */
 static void make_run_outside(const char *voters)
 {
 	static const char *const names[] = { "cp-1", "cp-2", "cp-3" };
@@ -313,7 +318,9 @@ static void make_run_outside(const char *voters)
 	}
 }
 
-/* Where the others have become a cluster without them nothing of the run is put in place any more. */
+/*
+ * Where the others have become a cluster without them nothing of the run is put in place any more.
+ */
 static void test_outside(void)
 {
 	make_run_outside(URL("1"));

@@ -1,6 +1,6 @@
 /*
- * test_list_runs: the runs of three nodes that are directories, and what each needs: with nodes that do not answer, files that
- * are damaged, and more runs than are shown.
+ * test_list_runs: the runs of three nodes that are directories, and what each needs: with nodes
+ * that do not answer, files that are damaged, and more runs than are shown.
  */
 #include "base/file.h"
 #include "base/test/check.h"
@@ -144,7 +144,8 @@ static void test_silent(void)
 	lab.discovery.hosts[2].reached = false;
 	snprintf(lab.discovery.hosts[2].why_no_answer, 256, "no route to host");
 	check_needs(
-		"resume or resume --undo"); /* what was not asked is not what does not know the run */
+		/* what was not asked is not what does not know the run */
+		"resume or resume --undo");
 	CHECK_INT(lab.runs->count, 2);
 	CHECK_STR(lab.runs->list[0].earlier.run, RUN_2);
 	CHECK_STR(lab.runs->list[1].earlier.run, RUN_1);
@@ -215,8 +216,8 @@ static void test_committed(void)
 }
 
 /*
- * cp-1 died in the middle, the others ended the run without it, and were cleaned: they serve the cluster that the run has made.  cp-1 need neither have
- * the commit noted, nor answer.
+ * cp-1 died in the middle, the others ended the run without it, and were cleaned: they serve the
+ * cluster that the run has made.  cp-1 need neither have the commit noted, nor answer.
  */
 static void test_left_behind(void)
 {
@@ -228,7 +229,10 @@ static void test_left_behind(void)
 
 	lab_open();
 	write_run(0, RUN_1, state, true);
-	/* in the middle of the swap the data in place may be the current one; no commit comes before etcd is started */
+	/*
+	 * in the middle of the swap the data in place may be the current one; no commit comes
+	 * before etcd is started
+	 */
 	write_file(0, "data/.before-" RUN_1 "/x", "");
 	lab.discovery.hosts[2].cluster_id = cluster_id(&made, "t");
 	check_needs("resume: finishes the undo");

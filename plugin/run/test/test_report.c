@@ -1,6 +1,6 @@
 /*
- * test_report: reports of made-up runs.  Page and document say the same, text from outside never becomes markup, and no file
- * is replaced.
+ * test_report: reports of made-up runs.  Page and document say the same, text from outside never
+ * becomes markup, and no file is replaced.
  */
 #include "base/json.h"
 #include "base/test/check.h"
@@ -79,7 +79,10 @@ static void test_left_out(void)
 	made_free(&made);
 }
 
-/* Too few nodes are left: the report does not say that the cluster serves, and suggests a restore on them. */
+/*
+ * Too few nodes are left: the report does not say that the cluster serves, and suggests a restore
+ * on them.
+ */
 static void test_no_quorum(void)
 {
 	for (int undone = 0; undone < 2; undone++) {

@@ -1,5 +1,6 @@
 /*
- * test_template: lines that come once, several times, and not at all; and items that would break out of their quotes.
+ * test_template: lines that come once, several times, and not at all; and items that would break
+ * out of their quotes.
  */
 #include "plugin/schedule/template.h"
 

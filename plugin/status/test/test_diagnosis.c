@@ -25,7 +25,10 @@ static struct facts facts_of(struct arena *arena, const char *members)
 	return facts;
 }
 
-/* "member: repair node cp-2; node: -": a remedy with a risk ends in "!", and "~" may pass by itself. */
+/*
+ * "member: repair node cp-2; node: -": a remedy with a risk ends in "!", and "~" may pass by
+ * itself.
+ */
 static const char *summary(struct arena *arena, const struct facts *facts, struct diagnosis *found)
 {
 	const char *all = NULL;

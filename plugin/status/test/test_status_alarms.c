@@ -1,6 +1,6 @@
 /*
- * test_status_alarms: what is not as it should be, by what members and a store say; and the table and
- * document of it.
+ * test_status_alarms: what is not as it should be, by what members and a store say; and the table
+ * and document of it.
  */
 #include "base/json.h"
 #include "base/test/check.h"

@@ -4,9 +4,9 @@
 #include "plugin/undelete/undelete.h"
 
 /*
- * An object is "KEY FIELDS": its key below /registry, and YAML without the outer braces.  Its uid is
- * its name, unless it has one.  The key may follow a mark: * it is asked for; ! it is opaque, and went
- * in the same incident.
+ * An object is "KEY FIELDS": its key below /registry, and YAML without the outer braces.  Its uid
+ * is its name, unless it has one.  The key may follow a mark: * it is asked for; ! it is opaque,
+ * and went in the same incident.
  */
 struct row {
 	const char *name;

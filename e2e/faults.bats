@@ -104,6 +104,27 @@ assert_ends_well() {
 	assert_undone
 }
 
+# bats test_tags=long
+@test "a resumed restore saves the new base snapshot as the unbroken one would, and only once" {
+	local recipient run
+	recipient=$(plugin keygen "$WORK/key")
+	snapshots() { plugin list --from "$WORK/store" -o name | wc -l; }
+	on_nodes save --to "$WORK/store" --encrypt-to "$recipient"
+	background "$WORK/log" "$PLUGIN" -v1 restore latest --from "$WORK/store" --yes \
+		--identity "$WORK/key" --encrypt-to "$recipient" --nodes "$NODES"
+	reach start-apiserver
+	end_process "$PID"
+	run=$(locking_run)
+	plugin resume "$run" --yes
+	plugin resume "$run" --yes
+	assert_equal "$(snapshots)" 2
+
+	sed -i '/"finish"/d' "$XDG_STATE_HOME"/*/*/"$run.jsonl" # as if it had died while it saved
+	plugin resume "$run" --yes
+	assert_equal "$(snapshots)" 3
+	plugin verify latest --from "$WORK/store" --identity "$WORK/key"
+}
+
 @test "--at last, kill -9 after the commit: recover ends it elsewhere; no loss, no secret shown" {
 	plant_secret
 	last_until start-apiserver

@@ -3,6 +3,7 @@
 # shellcheck disable=SC2154 # `background` sets $PID, and `run` $stderr
 
 load lib/test
+load lib/question
 load servers/node
 load servers/apiserver
 
@@ -117,6 +118,14 @@ set_status() { kn patch "$1" --subresource=status --type=merge -p "status: {$2}"
 	run -1 plugin schedule -n "$NAMESPACE" --image test
 	assert_line --partial "would lose the S3 server's CA"
 	run -2 plugin schedule --apply -n "$NAMESPACE" --image test
+}
+
+@test "a plan from before a restore is refused" {
+	until_question init store
+	another_run_ends
+	answer prod
+	assert_outdated "run $OTHER_RUN"
+	assert_nothing_written
 }
 
 @test "for a directory it writes units, and says that nothing is scheduled yet" {

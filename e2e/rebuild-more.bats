@@ -4,6 +4,7 @@
 load lib/test
 load lib/kind
 load lib/blank
+load lib/question
 
 export KIND_CLUSTER=rebuild
 
@@ -39,14 +40,25 @@ write_profile() {
 	plugin keygen "$WORK/key" >"$WORK/key.pub"
 	mkdir "$WORK/store"
 	plugin save --to "$WORK/store" --recipients-file "$WORK/key.pub" --nodes "$NODES"
+	write_profile rb-1
 	lose rb-1 rb-2 rb-3
 	blank_up rb-a=api.test rb-b rb-1
 
-	background "$WORK/log" "$PLUGIN" -v1 rebuild latest --from "$WORK/store" --identity "$WORK/key" \
-		--nodes "$NODES" --yes
+	until_question rebuild latest --from "$WORK/store" --identity "$WORK/key" --nodes "$NODES"
+	on rb-b "mkdir -p /etc/kubernetes/etcd-backup/$OTHER_RUN"
+	answer kubernetes
+	assert_outdated "run $OTHER_RUN"
+	on rb-b 'rm -r /etc/kubernetes/etcd-backup'
+	rm -r "$XDG_STATE_HOME"
+
+	background "$WORK/log" "$PLUGIN" -v1 rebuild latest --from "$WORK/store" \
+		--identity "$WORK/key" --nodes "$NODES" --yes
 	wait_for 300 "start-etcd" grep -q ' start-etcd$' "$WORK/log" || fail "$(<"$WORK/log")"
 	end_process "$PID"
 	XDG_STATE_HOME=$WORK/elsewhere KUBECONFIG=/nowhere run -0 plugin resume --nodes "$NODES" --yes
+	# Only the machine that began the run knows the profile, and it catches up.
+	run -0 plugin resume "$(basename "$XDG_STATE_HOME"/*/*/*.jsonl .jsonl)" --yes
+	assert_equal "$(grep -o 'name: rb-.' "$PROFILES" | xargs)" 'name: rb-a name: rb-b name: rb-1'
 
 	use_server "$(address_of rb-b)"
 	wait_for 60 "members that agree" members_agree

@@ -4,6 +4,7 @@
 load lib/test
 load lib/cluster
 load lib/failures
+load lib/question
 
 K=/etc/kubernetes
 API=$K/manifests/kube-apiserver.yaml
@@ -59,6 +60,24 @@ assert_all_is_well() {
 	assert_line --regexp "--initial-cluster=.*,.*,"
 	assert_all_is_well
 	members_agree
+}
+
+@test "a late answer is refused, and a resumed run looks at the files again" {
+	on "$THIRD_NODE" "rm $K/manifests/kube-scheduler.yaml"
+	for repair in files certs; do
+		until_question repair $repair "$THIRD_NODE" --nodes "$NODES"
+		on "$THIRD_NODE" "mkdir -p $K/etcd-backup/$OTHER_RUN"
+		answer "kind-$CLUSTER"
+		assert_outdated "run $OTHER_RUN"
+		on "$THIRD_NODE" "rmdir $K/etcd-backup/$OTHER_RUN"
+	done
+
+	background "$WORK/log" "$PLUGIN" -v1 repair files --nodes "$NODES" --yes
+	reach restart-in-turn
+	kill -KILL "$PID"
+	change_on "$THIRD_NODE" "mv $K/pki/sa.pub /root" "mv /root/sa.pub $K/pki"
+	run -3 plugin resume "$(locking_run)" --yes
+	assert_line --regexp '^error: .*after the run .*sa.pub'
 }
 
 @test "CAs that kubeadm has recreated on all nodes are replaced from the store" {

@@ -130,7 +130,9 @@ killed_at() {
 	on "$THIRD_NODE" 'kubeadm reset -f --skip-phases remove-etcd-member; rm -r /var/lib/etcd/*'
 	mkdir -p "${profiles%/*}"
 	echo "profiles: {ha: {nodes: [{name: $THIRD_NODE, address: $old}]}}" >"$profiles"
-	run -0 on_nodes repair node "$THIRD_NODE" --with "spare=$new" --yes --profile ha
+	killed_at start-learner "$THIRD_NODE" --with "spare=$new" --profile ha --nodes "$NODES"
+	run -0 plugin resume "$(NODES=spare=$new locking_run)" --yes
+	assert_output --partial "put $new into your load balancer"
 	NODES=${NODES%,*},spare=$new assert_replaced spare
 	assert_equal "$(grep -oE "address: [0-9.]+" "$profiles" | cut -d ' ' -f 2 | xargs)" \
 		"$(address_of "$FIRST_NODE") $(address_of "$SECOND_NODE") $new"

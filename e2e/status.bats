@@ -79,7 +79,7 @@ leader_is_etcdctls() {
 	expire_certificate "$SECOND_NODE" apiserver-kubelet-client
 	run -3 on_nodes status
 	assert_line --regexp "^alarm .*$SECOND_NODE.*kubelet-client.crt"
-	assert_output --partial repair certs
+	assert_output --partial 'repair certs'
 }
 
 @test "what a restore would refuse is advice today" {

@@ -16,7 +16,9 @@ member() { "$ETCD/etcdctl" --endpoints "$(client_url "$1")" --command-timeout 30
 member_start() {
 	local flags
 	mapfile -t flags <"$MEMBERS/$1/etcd.flags"
-	background "$MEMBERS/$1/etcd.log" "$ETCD/etcd" "${flags[@]}" "${@:2}"
+	# member_cut_off tells the members apart by their groups
+	background "$MEMBERS/$1/etcd.log" setpriv --regid $((SSH_PORT + $1)) --keep-groups \
+		"$ETCD/etcd" "${flags[@]}" "${@:2}"
 	echo "$PID" >"$MEMBERS/$1/etcd.pid"
 }
 
@@ -60,3 +62,20 @@ members_start() {
 	members_serve 1 2 3
 	member 1 put /registry/configmaps/kube-system/kubeadm-config x
 }
+
+# member_cut_off N: its peer connections break, in both directions, until the test ends.
+member_cut_off() {
+	local table=etcd_backup_test_$SSH_PORT
+	defer nft delete table inet "$table"
+	nft -f - <<-N
+		table inet $table {
+			chain out {
+				type filter hook output priority 0
+				tcp dport $((SSH_PORT + 3 + $1)) reject with tcp reset
+				meta skgid $((SSH_PORT + $1)) tcp dport $((SSH_PORT + 4))-$((SSH_PORT + 6)) reject
+			}
+		}
+	N
+	wait_for 60 "cp-$1 without a leader" has_no_leader "$1"
+}
+has_no_leader() { member "$1" endpoint status -w json | jq -e '.[0].Status.leader == null'; }

@@ -263,4 +263,31 @@ static void test_no_old_data(void)
 	}
 }
 
-TESTS(TEST(test_stays), TEST(test_no_old_data))
+/* The store of such a restore may be another cluster's, so no new snapshot belongs there. */
+static void test_resume_knows_ignored_checks(void)
+{
+	fake_clock_stand_still();
+	for (int ignores = 0; ignores < 2; ignores++) {
+		struct err err = ERR_INIT;
+		fake_world_open(&world, 1, false);
+		setenv("XDG_STATE_HOME", world.directory, 1);
+		write_manifests();
+		opts = (struct options){ .command = "restore",
+					 .discover.nodes = "cp-1=10.0.0.1",
+					 .run.yes = true };
+		if (ignores)
+			options_ignore_checks(&opts, "origin");
+		world.nodes[0].never_ready_over = FAKE_TOKEN;
+		take_begin(stderr);
+		const int stopped = play(NULL, "restore", &err);
+		world.nodes[0].never_ready_over = NULL;
+		const int resumed = run_command("resume " FAKE_RUN " --from /store", &err);
+		const char *said = take_end(stderr);
+		CHECK_INT(stopped, 5);
+		CHECK_INT(resumed, 0);
+		CHECK_INT(strstr(said, "save --to /store") == NULL, ignores);
+		fake_world_close(&world);
+	}
+}
+
+TESTS(TEST(test_stays), TEST(test_resume_knows_ignored_checks), TEST(test_no_old_data))

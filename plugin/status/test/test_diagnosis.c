@@ -5,7 +5,7 @@
 #define NODES " --nodes cp-1=a1,cp-2=a2,cp-3=a3"
 
 /* A letter for each host, in the order of enum member_state. */
-static const char LETTERS[] = "-SLXCDERBUG?J";
+static const char LETTERS[] = "?-SLXCDERBUGJ";
 
 static struct facts facts_of(struct arena *arena, const char *members)
 {

@@ -72,6 +72,41 @@ int manifests_check(struct node *node, uint64_t deadline, struct err *err)
 	return 0;
 }
 
+/* "NAMESPACE/NAME" of the pod in that file; NULL: it is unreadable, or lacks that container. */
+static const char *read_pod_name(struct node *node, const char *path, const char *container,
+				 struct arena *arena, uint64_t deadline)
+{
+	scoped(buf) struct buf text = BUF_INIT(MANIFEST_MAX);
+
+	if (node_read(node, path, deadline, &text, NO_ERR))
+		return NULL;
+	const struct tree *pod = yaml_parse(arena, buf_str(&text), text.len, MANIFEST_MAX, NO_ERR);
+	const char *space = tree_string(tree_get(pod, "metadata"), "namespace"),
+		   *name = tree_string(tree_get(pod, "metadata"), "name");
+	if (!static_pod_has_container(pod, container))
+		return NULL;
+	return arena_printf(arena, "%s/%s", space ? space : "default", name ? name : "");
+}
+
+const char *manifests_find_override(struct node *node, const char *pod, struct arena *arena,
+				    uint64_t deadline)
+{
+	scoped(buf) struct buf names = BUF_INIT(NAMES_MAX);
+	scoped(mem) char *own = path_manifest(pod);
+	const char *last = NULL;
+
+	if (node_run(node, argv(SH(other_manifests), MANIFESTS), deadline, &names, NO_ERR))
+		return NULL;
+	const char *name = read_pod_name(node, own, pod, arena, deadline);
+	for (char *rest = names.data; name && rest && *rest;) {
+		const char *path = arena_printf(arena, MANIFESTS "/%s", strsep(&rest, "\n"));
+		if (text_is_printable(path) && strcmp(path, last ? last : own) > 0 &&
+		    text_same(name, read_pod_name(node, path, pod, arena, deadline)))
+			last = path;
+	}
+	return last;
+}
+
 /* Whether the manifests are equal byte for byte, apart from a run's annotation. */
 static bool is_unchanged(const struct buf *before, const struct buf *now)
 {

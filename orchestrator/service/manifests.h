@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/err.h"
+#include "base/mem.h"
 #include "node/node.h"
 
 #include <stdint.h>
@@ -14,6 +15,13 @@
  * be parsed.  Likewise for kube-apiserver.
  */
 int manifests_check(struct node *node, uint64_t deadline, struct err *err);
+
+/*
+ * The path of a file that kubelet prefers to the manifest of "etcd" or "kube-apiserver", in the
+ * arena.  Of the files that define the same pod it takes the last by name.  NULL: none was found.
+ */
+const char *manifests_find_override(struct node *node, const char *pod, struct arena *arena,
+				    uint64_t deadline);
 
 /* A manifest that a run has put back has this annotation, with the run's name. */
 #define RUN_ANNOTATION "etcd-backup/run"

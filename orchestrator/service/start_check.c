@@ -2,7 +2,9 @@
 
 #include "base/certificate.h"
 #include "base/clock.h"
+#include "kube/static_pod.h"
 #include "node/scripts.h"
+#include "service/manifests.h"
 
 #include <arpa/inet.h>
 
@@ -61,6 +63,75 @@ static int check_not_forced(const struct settings *settings, struct err *err)
 	return err_hint(err, "on that node: sed -i /force-new-cluster/d %s", settings->source);
 }
 
+/* " (line 7 of PATH)", where a flag stands that is given without dashes; "": it was not found. */
+static const char *find_line(const struct start *s, const char *path, const char *flag)
+{
+	scoped(buf) struct buf text = BUF_SECRET(MANIFEST_MAX);
+	size_t number = 1;
+
+	if (!flag || node_read(s->node, path, s->deadline, &text, NO_ERR))
+		return "";
+	const char *word = arena_printf(s->settings.arena, "--%s", flag);
+	for (char *rest = text.data, *line; (line = strsep(&rest, "\n")); number++) {
+		const char *at = strstr(strsep(&line, "#"), word);
+		if (at && strchr("= \r\"',]", at[strlen(word)]))
+			return arena_printf(s->settings.arena, " (line %zu of %s)", number, path);
+	}
+	return "";
+}
+
+/* The flag that this line of a log refuses, without dashes; NULL: it refuses none. */
+static const char *find_unknown_flag(struct arena *arena, const char *line)
+{
+	const char *at = strstr(line, "flag provided but not defined");
+
+	if (!at && !(at = strstr(line, "unknown flag")))
+		return NULL;
+	at += strcspn(at, "-");
+	at += strspn(at, "-");
+	return arena_strndup(arena, at, strcspn(at, "= \""));
+}
+
+/* The image or another kind of volume may have a file, so the log must say that it is missing. */
+static int check_volumes(const struct start *s, const char *line, struct err *err)
+{
+	for (size_t i = 0; i < FILE_FLAGS && strstr(line, "no such file"); i++) {
+		const char *flag = file_flags[i].flag, *given = settings_get(&s->settings, flag),
+			   *path;
+		struct err why = ERR_INIT;
+		if (!given || !strstr(line, given) ||
+		    !settings_path(&s->settings, flag, &path, &why))
+			continue;
+		err_set(err, ERR_UNSAFE, "%s does not find its --%s: %s%s", s->program, flag,
+			why.text, find_line(s, s->settings.source, flag));
+		return err_hint(err, "on that node, mount the file in %s, or remove the flag",
+				s->settings.source);
+	}
+	return 0;
+}
+
+/* Fails if the settings explain why the program has ended with that line of its log. */
+static int check_end(const struct start *s, const char *line, struct err *err)
+{
+	const char *source = s->settings.source, *flag = find_unknown_flag(s->settings.arena, line);
+	const bool is_live_pod = strncmp(source, MANIFESTS "/", sizeof(MANIFESTS)) == 0;
+	const char *copy = is_live_pod ? manifests_find_override(s->node, s->program,
+								 s->settings.arena, s->deadline)
+				       : NULL;
+
+	if (copy) {
+		err_set(err, ERR_UNSAFE,
+			"kubelet uses %s instead of %s.yaml, and %s has ended: %s%s", copy,
+			s->program, s->program, line, find_line(s, copy, flag));
+		return err_hint(err, "on that node, move that copy out of " MANIFESTS);
+	}
+	if (!flag)
+		return is_live_pod ? check_volumes(s, line, err) : 0;
+	err_set(err, ERR_UNSAFE, "%s does not start: %s%s", s->program, line,
+		find_line(s, source, flag));
+	return err_hint(err, "on that node, remove the flag from %s", source);
+}
+
 static int check_flags(const struct start *s, struct err *err)
 {
 	struct service today = *s->service;
@@ -78,12 +149,9 @@ static int check_flags(const struct start *s, struct err *err)
 		return -1;
 	/* only the program knows its flags; its log is about today's */
 	if (!text_same(now.source, s->settings.source) ||
-	    !service_last_end(s->service, NULL, s->deadline, &end) ||
-	    (!strstr(end.line, "flag provided but not defined") &&
-	     !strstr(end.line, "unknown flag")))
+	    !service_last_end(s->service, NULL, s->deadline, &end))
 		return 0;
-	err_set(err, ERR_UNSAFE, "%s does not start: %s", s->program, end.line);
-	return err_hint(err, "on that node, remove the flag from %s", s->settings.source);
+	return check_end(s, end.line, err);
 }
 
 static int check_files(const struct start *s, struct err *err)

@@ -206,7 +206,30 @@ static void test_flag_that_etcd_does_not_know(void)
 	put_later(LOGS "/2.log",
 		  "T stderr F flag provided but not defined: -old\nT stderr F Usage:\n");
 	const struct err err = check_manifest();
-	CHECK_ERR(err, ERR_UNSAFE, "-old");
+	CHECK_ERR(err, ERR_UNSAFE, "-old (line 4 of " MANIFESTS "/etcd.yaml)");
+}
+
+static void test_file_without_a_volume(void)
+{
+	/* The image may have the file, so only the log proves the fault. */
+	CHECK_INT(with_flag("--key-file=/else/key").code, ERR_NONE);
+	put_later(LOGS "/3.log", "T stderr F open /else/key: no such file or directory\n");
+	const struct err err = check_manifest();
+	CHECK_ERR(err, ERR_UNSAFE, "not on a hostPath volume...line 4 of");
+}
+
+static void test_copy_that_kubelet_prefers(void)
+{
+	put_manifest("--older");
+	put(MANIFESTS "/a.yaml", "spec: {containers: [{name: etcd}]}");
+	put(MANIFESTS "/z.yaml", "{metadata: {name: z}, spec: {containers: [{name: etcd}]}}");
+	put_later(LOGS "/4.log", "T stderr F Error: unknown flag: --old\n");
+	struct err err = check_manifest();
+	CHECK_STR(err.text, "etcd does not start: Error: unknown flag: --old");
+	put(MANIFESTS "/etcd.yaml.bak",
+	    "# --old\nspec: {containers: [{name: etcd, args: [--old]}]}");
+	err = check_manifest();
+	CHECK_ERR(err, ERR_UNSAFE, "kubelet uses ...etcd.yaml.bak instead...line 2 of ...yaml.bak");
 }
 
 static void clean_up(void)
@@ -219,4 +242,5 @@ static void clean_up(void)
 TESTS(TEST(prepare), TEST(test_force_new_cluster), TEST(test_certificates_by_the_clock_of_the_node),
       TEST(test_force_new_cluster_before_a_rollback), TEST(test_missing_file), TEST(test_addresses),
       TEST(test_port_of_another_process), TEST(test_fatal_line),
-      TEST(test_flag_that_etcd_does_not_know), TEST(clean_up))
+      TEST(test_flag_that_etcd_does_not_know), TEST(test_file_without_a_volume),
+      TEST(test_copy_that_kubelet_prefers), TEST(clean_up))

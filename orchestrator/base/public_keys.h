@@ -10,3 +10,10 @@
  * private key in a PEM text, separated by spaces, in the arena.  NULL: it has none, or is NULL.
  */
 const char *public_keys_of(struct arena *arena, const char *pem);
+
+/*
+ * The same for the JSON Web Key Set of an API server, whose key ids are these hashes in base64url.
+ * NULL: it has no such id, or is NULL.
+ */
+struct tree;
+const char *public_keys_of_jwks(struct arena *arena, const struct tree *jwks);

@@ -2,6 +2,7 @@
 
 #include "base/base64.h"
 #include "base/public_keys.h"
+#include "base/yaml.h"
 #include "kube/key_names.h"
 #include "pki/pod_needs.h"
 
@@ -117,16 +118,65 @@ static const char *how_absent(const struct search *s, const char *path)
 
 /* --- manifests */
 
-/* kubelet takes a manifest by any name. */
-static bool has_pod(const struct pki_host *host, const char *pod)
+static bool is_read_by_kubelet(const char *path)
 {
-	if (static_pod_has_container(pki_host_pod(host, manifest_path(host, pod)), pod))
-		return true;
+	const char *name = strrchr(path, '/');
+
+	return pki_path_within(path, MANIFESTS) && name == path + strlen(MANIFESTS) &&
+	       name[1] != '.';
+}
+
+/* kubelet takes a manifest by any name, and of several the last.  NULL: there is none. */
+static const char *find_manifest(const struct pki_host *host, const char *pod)
+{
+	const char *found = NULL;
+
 	for (const struct tar_entry *at = host->files; at < host->files + host->count; at++)
-		if (pki_path_within(at->path, MANIFESTS) && !strstr(at->path, "/.") &&
+		if (is_read_by_kubelet(at->path) &&
 		    static_pod_has_container(pki_host_pod(host, at->path), pod))
-			return true;
-	return false;
+			found = at->path;
+	return found;
+}
+
+/* The newest copy elsewhere; NULL: none.  Anybody writes to /tmp, so there it must be root's. */
+static const char *find_parked(const struct pki_host *host, const char *pod)
+{
+	const struct tar_entry *newest = NULL;
+
+	for (const struct tar_entry *at = host->files; at < host->files + host->count; at++)
+		if (at->kind == TAR_FILE && !strstr(at->path, "/patches/") &&
+		    (strstr(at->path, pod) || pki_path_within(at->path, MANIFESTS)) &&
+		    (!at->uid || !pki_path_within(at->path, "/tmp")) &&
+		    (!newest || at->mtime > newest->mtime) &&
+		    static_pod_has_container(pki_host_pod(host, at->path), pod))
+			newest = at;
+	return newest ? newest->path : NULL;
+}
+
+/* Another node's manifest would lack the edits that a copy on this node has. */
+static void add_manifest_fault(const struct search *s, const char *path, const char *pod)
+{
+	const char *text = pki_host_text(s->files, path), *used = find_manifest(s->files, pod);
+	const char *copy = used ? used : find_parked(s->files, pod), *what = how_absent(s, path);
+	struct file_fault fault = { FILE_MANIFEST, path, .name = pod };
+	struct err why = ERR_INIT;
+
+	if (used && !text) /* It was only renamed. */
+		return;
+	if (text && yaml_parse(s->arena, text, strlen(text), MANIFEST_MAX, &why))
+		what = arena_printf(s->arena, "has no container called %s", pod);
+	else if (text)
+		what = arena_printf(s->arena, "is damaged (%s)", why.text);
+	if (copy) {
+		what = arena_printf(s->arena, "%s, but %s %s", what,
+				    used ? "kubelet uses" : "there is a copy in", copy);
+		fault.advice = arena_printf(
+			s->arena,
+			"if that copy is right and %s should run, move it to %s.  To do without "
+			"the copy, name the node: kubectl etcd-backup repair files %s",
+			pod, path, s->files->name);
+	}
+	add_fault(s, fault, what);
 }
 
 /* A control plane may do without the controllers, but then it has no kubeconfigs for them. */
@@ -151,9 +201,8 @@ static void check_manifests(struct search *s)
 		const struct tree *tree = pki_host_pod(s->files, path);
 		if (static_pod_has_container(tree, *pod))
 			tree_set_shared(s->arena, pods, NULL, tree);
-		else if (expects_pod(s, *pod) && !has_pod(s->files, *pod))
-			add_fault(s, (struct file_fault){ FILE_MANIFEST, path, .name = *pod },
-				  how_absent(s, path));
+		else if (expects_pod(s, *pod))
+			add_manifest_fault(s, path, *pod);
 	}
 	s->needs = pod_needs(s->arena, pods);
 }
@@ -231,32 +280,103 @@ static bool is_stored(const struct metadata *newest, enum shared which, const ch
 	return stored[which] && strstr(own, stored[which]);
 }
 
-/* The most hosts win, and the newest snapshot breaks a tie.  ids: by host; NULL: it has no vote. */
-static unsigned count_votes(const struct file_facts *facts, enum shared which,
-			    const char *const ids[], const char *own)
+/* As identity(), but NULL also if the host's file is known not to be the cluster's. */
+static const char *candidate(const struct surveyed_host *host, enum shared which)
 {
-	unsigned votes = facts->newest && is_stored(facts->newest, which, own);
-
-	for (size_t i = 0; i < facts->count; i++)
-		votes += ids[i] && agree(own, ids[i]) ? 2 : 0;
-	return votes;
+	return host->is_control_plane && !host->has_recreated_ca ? identity(&host->files, which)
+								 : NULL;
 }
 
-/* The name of a host whose file differs, and is as likely to be right; NULL: there is none. */
-static const char *find_rival(const struct search *s, enum shared which, const char *own)
+static bool is_used_on(const struct surveyed_host *host, enum shared which, const char *id)
 {
-	const struct surveyed_host *hosts = s->facts->hosts;
-	const char *ids[CLUSTER_MEMBERS_MAX] = { NULL };
+	const char *kubelet = pki_host_text(&host->files, KUBELET_CLIENT_PEM);
+	char issuer[SHA256_TEXT];
 
-	for (size_t i = 0; i < s->facts->count; i++)
-		if (hosts[i].is_control_plane && !hosts[i].has_recreated_ca)
-			ids[i] = identity(&hosts[i].files, which);
-	for (size_t i = 0; i < s->facts->count; i++)
-		if (ids[i] && !agree(own, ids[i]) &&
-		    count_votes(s->facts, which, ids, ids[i]) >=
-			    count_votes(s->facts, which, ids, own))
-			return hosts[i].files.name;
-	return NULL;
+	if (which == TOKEN_KEY)
+		return agree(host->token_keys, id);
+	if (!agree(candidate(host, which), id))
+		return false;
+	if (which == CLUSTER_CA)
+		return kubelet &&
+		       !signature_issuer(kubelet, shared_text(&host->files, which, false), issuer);
+	/* A running API server reads the front proxy's CA again whenever that changes. */
+	return which == ETCD_CA ? host->etcd_serves : host->token_keys != NULL;
+}
+
+enum { IN_USE = 1, SIGNED = 2, USED_BY_ALL = 4 };
+
+/*
+ * What speaks for a key.  The number of its copies does not, because one mistake can reach many
+ * nodes.  A snapshot only records the files, so it cannot contradict all running processes.
+ */
+static unsigned find_evidence(const struct file_facts *facts, enum shared which, const char *id)
+{
+	unsigned found =
+		facts->newest_is_signed && is_stored(facts->newest, which, id) ? SIGNED : 0;
+	bool by_all = true;
+
+	for (const struct surveyed_host *at = facts->hosts; at < facts->hosts + facts->count; at++)
+		if (is_used_on(at, which, id))
+			found |= IN_USE;
+		else if (at->is_control_plane)
+			by_all = false;
+	return by_all ? IN_USE | SIGNED | USED_BY_ALL : found;
+}
+
+static bool outweighs(unsigned evidence, unsigned other)
+{
+	return evidence != other && (evidence & other) == other;
+}
+
+/* How it differs from a file that may be the right one; NULL: it does not.  May set *advice. */
+static const char *find_rival(const struct search *s, enum shared which, const char *own,
+			      const char **advice)
+{
+	const struct file_facts *facts = s->facts;
+	const char *rival = NULL;
+
+	for (const struct surveyed_host *at = facts->hosts; at < facts->hosts + facts->count;
+	     at++) {
+		const char *id = candidate(at, which);
+		if (!id || agree(own, id))
+			continue;
+		const unsigned ours = find_evidence(facts, which, own),
+			       theirs = find_evidence(facts, which, id);
+		if (outweighs(theirs, ours))
+			return arena_printf(
+				s->arena, "differs from that of %s, which %s", at->files.name,
+				theirs & USED_BY_ALL      ? "is in use on all nodes"
+				: theirs & ~ours & IN_USE ? "is in use"
+							  : "the newest signed snapshot records");
+		if (!rival && !outweighs(ours, theirs) && (s->host->gives_way || !at->gives_way))
+			rival = at->files.name;
+	}
+	if (!rival)
+		return NULL;
+	*advice = "find out which is right, and name all nodes that have a wrong one: kubectl "
+		  "etcd-backup repair files NODE...";
+	return arena_printf(s->arena, "differs from that of %s (nothing proves which is right)",
+			    rival);
+}
+
+/*
+ * Whether evidence speaks for every copy that could replace a missing file.  If no host has one, it
+ * comes from the store, and saved_files.h proves that it is this cluster's.
+ */
+static bool is_vouched_for(const struct file_facts *facts, enum shared which)
+{
+	bool must_be_used = false, any = false;
+
+	for (size_t i = 0; i < facts->count; i++)
+		must_be_used |= which == TOKEN_KEY && facts->hosts[i].token_keys;
+	for (size_t i = 0; i < facts->count; i++) {
+		const char *id = candidate(&facts->hosts[i], which);
+		if (id &&
+		    !(find_evidence(facts, which, id) & (must_be_used ? IN_USE : IN_USE | SIGNED)))
+			return false;
+		any |= id != NULL;
+	}
+	return any || !must_be_used;
 }
 
 /* After a rotation kubelet has a certificate of the new CA.  A stale file alone proves nothing. */
@@ -303,11 +423,10 @@ static void check_shared(const struct search *s, enum shared which)
 	const char *path = pki_host_pki_path(s->files, shared_files[which][0]),
 		   *key_path = pki_host_pki_path(s->files, shared_files[which][1]);
 	const char *own = identity(s->files, which), *key = pki_host_text(s->files, key_path);
-	const char *rival = own ? find_rival(s, which, own) : NULL;
+	const char *advice = NULL;
 	const char *what = !own                        ? how_absent(s, path)
 			   : s->host->has_recreated_ca ? "was recreated: it is not the cluster's"
-			   : rival ? arena_printf(s->arena, "differs from that of %s", rival)
-				   : NULL;
+						       : find_rival(s, which, own, &advice);
 	const bool needed = tree_get(s->needs, path) != NULL;
 	char owner[SHA256_TEXT];
 
@@ -315,10 +434,14 @@ static void check_shared(const struct search *s, enum shared which)
 	if (!needed && !(s->host->fault_count && s->host->faults[0].kind == FILE_MANIFEST))
 		return;
 	if (what)
-		add_fault(s, (struct file_fault){ FILE_SHARED, path, .minor = !needed }, what);
+		add_fault(s,
+			  (struct file_fault){
+				  FILE_SHARED, path, .minor = !needed, .advice = advice,
+				  .unproved = !own && needed && !is_vouched_for(s->facts, which) },
+			  what);
 	else if (which != TOKEN_KEY && needed)
 		note_expiry(s, path, pki_host_text(s->files, path), true, NULL);
-	struct file_fault fault = { FILE_SHARED, key_path,
+	struct file_fault fault = { FILE_SHARED, key_path, .advice = advice,
 				    .minor = !needed || !tree_get(s->needs, key_path) };
 	if (!key || what)
 		add_fault(s, fault, key ? "belongs to it" : how_absent(s, key_path));
@@ -557,6 +680,47 @@ const char *file_faults_text(const struct surveyed_host *host, struct arena *are
 	return more ? arena_printf(arena, "%s, and %zu more file%s missing or wrong", first, more,
 				   more == 1 ? " is" : "s are")
 		    : arena_strdup(arena, first);
+}
+
+static const char *find_risk(const struct file_facts *facts, const struct surveyed_host *host,
+			     const struct file_fault *fault)
+{
+	const struct pki_host *files = &host->files, *donor = file_fault_donor(facts, host, fault);
+	const char *path = fault->path, *text = pki_host_text(files, path);
+	struct arena *arena = files->arena;
+
+	if (fault->kind == FILE_ENCRYPTION_KEY)
+		return arena_printf(arena,
+				    "the encryption key %s may have been left out on purpose",
+				    fault->name);
+	if (fault->kind == FILE_MANIFEST && !text)
+		return arena_printf(arena, "%s may have been stopped on purpose", fault->name);
+	if (text && !(donor && text_same(text, pki_host_text(donor, path))))
+		return arena_printf(arena, "%s may have been changed on purpose", path);
+	if (fault->unproved)
+		return arena_printf(arena, "nothing proves that the copy of %s is the right one",
+				    path);
+	/* Whoever withholds a CA's key or admin.conf leaves the file beside it. */
+	const char *beside = text_ends(path, "ca.key")        ? pki_key_beside(arena, path, ".crt")
+			     : text_ends(path, "/admin.conf") ? KUBELET_CONF
+							      : NULL;
+	return pki_host_text(files, beside)
+		       ? arena_printf(arena, "%s may have been removed on purpose", path)
+		       : NULL;
+}
+
+const char *file_faults_risk(const struct file_facts *facts, const struct surveyed_host *host)
+{
+	const struct file_fault *const end = host->faults + host->fault_count;
+	const char *risk = NULL;
+	bool with_minor = false; /* The repair of a certificate takes the minor faults along. */
+
+	for (const struct file_fault *at = host->faults; at < end; at++)
+		with_minor |= !at->minor && (at->ca_key || text_ends(at->path, "ca.crt"));
+	for (const struct file_fault *at = host->faults; at < end && !risk; at++)
+		if (!at->minor || with_minor)
+			risk = find_risk(facts, host, at);
+	return risk;
 }
 
 bool file_fault_fits(const struct file_fault *fault, const struct pki_host *host,

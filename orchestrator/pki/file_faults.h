@@ -30,6 +30,9 @@ struct file_fault {
 	const char *name;
 	const char *ca_key; /* the path of the key with which kubeadm makes it; NULL: it cannot */
 	bool minor;         /* nothing stops for it: it is repaired only together with others */
+	/* What a person must decide.  If set, it is repaired only on a host that the user names. */
+	const char *advice;
+	bool unproved; /* a CA or sa.pub is missing, and no evidence vouches for its replacement */
 };
 
 enum { FILE_FAULTS_MAX = 48 };
@@ -41,6 +44,10 @@ struct surveyed_host {
 	/* kubeadm has made it one, and not reset it; else it has no faults */
 	bool is_control_plane;
 	bool has_etcd_pod; /* or should have one */
+	bool etcd_serves;  /* its member is in the quorum, and has accepted the host's files */
+	bool gives_way;    /* the user has named it, so its keys lose where no evidence decides */
+	/* The keys that its running API server accepts, as public_keys_of(); NULL: not known. */
+	const char *token_keys;
 
 	/* set by file_faults_find() */
 	struct file_fault faults[FILE_FAULTS_MAX];
@@ -59,6 +66,7 @@ struct file_facts {
 	const char *data_dir;          /* where a host without etcd's manifest has its data */
 	const char *good_cas;          /* fingerprints of the CAs that kubelets know; may be NULL */
 	const struct metadata *newest; /* of the cluster's newest snapshot; NULL: there is none */
+	bool newest_is_signed;         /* under the etcd CA of one of the members */
 	const char *stored_cas;  /* the cluster CAs of its snapshots, with spaces; may be NULL */
 	const char *needed_keys; /* by the data, see key_names.h; NULL: none, or not known */
 };
@@ -79,6 +87,12 @@ bool file_fault_is_optional(const struct file_fault *fault);
 
 /* All its faults but the minor ones as one sentence, in the arena.  NULL: it has none. */
 const char *file_faults_text(const struct surveyed_host *host, struct arena *arena);
+
+/*
+ * Why a repair of the host's faults may lose something or undo a decision, as a clause in its
+ * arena.  NULL: it only fills in missing files, and evidence vouches for the keys among them.
+ */
+const char *file_faults_risk(const struct file_facts *facts, const struct surveyed_host *host);
 
 /*
  * Whether those files have what repairs a fault of `host`.  Only its own earlier files have a leaf:

@@ -192,6 +192,11 @@ static int repair_fault(struct mending *m, const struct file_fault *fault, struc
 	const struct pki_host *from = file_fault_donor(m->facts, m->host, fault);
 	const char *shown = from ? from->name : NULL;
 
+	/* The store must not settle a dispute that its evidence has left open. */
+	if (fault->advice && (!m->repair->named || (!from && fault->kind == FILE_SHARED))) {
+		err_set(err, ERR_UNSAFE, "%s", fault->evidence);
+		return err_hint(err, "%s", fault->advice);
+	}
 	if (!from &&
 	    !(from = m->sources->stored(m->sources->arg, (size_t)(m->host - m->facts->hosts), fault,
 					&shown, err)))

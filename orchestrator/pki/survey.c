@@ -1,12 +1,16 @@
 #include "pki/survey.h"
 
+#include "base/public_keys.h"
 #include "cluster/encryption_keys.h"
+#include "cluster/member_state.h"
 #include "cluster/pick_member.h"
+#include "kube/kube_api.h"
 #include "pki/collect.h"
+#include "store/signers.h"
 
 #include <stdlib.h>
 
-enum { READ_MS = 30 * 1000, VALUES_MS = 10 * 60 * 1000 };
+enum { ASK_MS = 3000, READ_MS = 30 * 1000, VALUES_MS = 10 * 60 * 1000 };
 
 struct reading {
 	const struct discovery *d;
@@ -76,7 +80,65 @@ static int read_host(struct node *node, void *arg, struct err *err)
 	else if (found->has_api && !pki_host_find(&host->files, MANIFESTS))
 		host->unread = MANIFESTS " is too large";
 	host->is_control_plane &= !host->unread;
+	host->etcd_serves = found->status.leader && !member_is_stray(r->d, node->index);
 	return 0;
+}
+
+/* An API server reads its keys only when it starts, so they may differ from its files. */
+static int ask_token_keys(struct node *node, void *arg, struct err *err)
+{
+	static const struct kube_request request = { .accept = "application/jwk-set+json, */*" };
+	static const char path[] = "/openid/v1/jwks";
+	struct surveyed_host *host = &((struct file_facts *)arg)->hosts[node->index];
+	struct arena *arena = host->files.arena;
+
+	if (!host->is_control_plane || !host->files.has_api)
+		return 0;
+	scoped(kube) struct kube *kube =
+		kube_through_node(node, &host->files.api, node->address, deadline_in(READ_MS), err);
+	/* The certificate for kubelets need not have the right to ask. */
+	if (kube && pki_host_text(&host->files, KUBERNETES_DIR "/admin.conf"))
+		kube_login_on_node(kube, KUBERNETES_DIR "/admin.conf", deadline_in(READ_MS),
+				   NO_ERR);
+	const struct tree *jwks =
+		kube ? kube_send(kube, arena, path, &request, deadline_in(ASK_MS), err) : NULL;
+	if (!jwks)
+		log_at(1, "%s: the API server has not told its keys: %s", node->name, err->text);
+	host->token_keys = public_keys_of_jwks(arena, jwks);
+	return 0;
+}
+
+/* Adds the files at the places where people put a manifest to stop its pod. */
+static int read_parked(struct node *node, void *arg, struct err *err)
+{
+	static const char *const places[] = { KUBERNETES_DIR, KUBERNETES_DIR "/*", "/root",
+					      "/tmp" };
+	struct surveyed_host *host = &((struct file_facts *)arg)->hosts[node->index];
+	struct arena *arena = host->files.arena;
+	struct tree *paths = tree_list(arena);
+
+	for (size_t i = 0; i < host->fault_count && host->faults[i].kind == FILE_MANIFEST; i++)
+		for (size_t k = 0; k < sizeof(places) / sizeof(places[0]); k++)
+			tree_add(paths, tree_new_string(arena, arena_printf(arena, "%s/%s.y*ml*",
+									    places[k],
+									    host->faults[i].name)));
+	if (paths->first &&
+	    pki_files_read_also(node, paths, deadline_in(READ_MS), &host->files, err))
+		log_warning("%s: cannot look for parked manifests: %s", node->name, err->text);
+	return 0;
+}
+
+/* Reads more facts, but only if a host has a fault of that kind. */
+static void look_closer(const struct discovery *d, struct file_facts *facts, unsigned kind,
+			int (*look)(struct node *, void *, struct err *))
+{
+	bool found = false;
+
+	for (const struct surveyed_host *at = facts->hosts; at < facts->hosts + facts->count; at++)
+		for (size_t i = 0; i < at->fault_count; i++)
+			found |= at->faults[i].kind == kind && !at->faults[i].minor;
+	if (found && !fleet_run(d->fleet, look, facts, NULL, NO_ERR))
+		file_faults_find(facts);
 }
 
 /* A certificate has expired only if both clocks say so. */
@@ -153,6 +215,9 @@ static const char *read_catalog(struct file_facts *facts, const struct discovery
 		if (ca && !key_names_has(facts->stored_cas, ca))
 			facts->stored_cas = arena_join_list(d->arena, facts->stored_cas, " ", ca);
 	}
+	for (size_t i = 0; facts->newest && i < d->cluster.count; i++)
+		facts->newest_is_signed |= d->hosts[i].ca_bundle &&
+					   signers_trust(facts->newest, d->hosts[i].ca_bundle);
 	return saved_keys;
 }
 
@@ -218,6 +283,8 @@ struct file_facts *file_facts_read(const struct discovery *d, const struct catal
 	facts->good_cas = find_good_cas(facts, d);
 	facts->needed_keys = find_needed_keys(facts, d, read_catalog(facts, d, catalog));
 	file_faults_find(facts);
+	look_closer(d, facts, FILE_SHARED, ask_token_keys);
+	look_closer(d, facts, FILE_MANIFEST, read_parked);
 	for (size_t i = 0; i < facts->count; i++)
 		any_expired |= facts->hosts[i].expired != NULL;
 	if (any_expired && !fleet_run(d->fleet, read_clock, facts, NULL, NO_ERR))
@@ -293,6 +360,39 @@ static const char *find_source(const struct file_facts *facts, const struct disc
 	return needs_store ? "the store" : arena_strdup(d->arena, source);
 }
 
+static const char *find_advice(const struct surveyed_host *host)
+{
+	for (size_t i = 0; i < host->fault_count; i++)
+		if (host->faults[i].advice && !host->faults[i].minor)
+			return host->faults[i].advice;
+	return NULL;
+}
+
+/* A retired node must not get its keys back.  But nobody retires all nodes at once. */
+static bool may_be_retired(const struct file_facts *facts, const struct discovery *d, size_t index)
+{
+	if (!facts->hosts[index].has_etcd_pod)
+		return false;
+	if (d->listed_count)
+		return !may_be_member(d, &d->hosts[index].node, &facts->hosts[index].files);
+	for (const struct surveyed_host *at = facts->hosts; at < facts->hosts + facts->count; at++)
+		if (!file_faults_text(at, d->arena))
+			return true;
+	return false;
+}
+
+static const char *find_risk(const struct file_facts *facts, const struct discovery *d,
+			     size_t index, const char *source)
+{
+	const char *risk = file_faults_risk(facts, &facts->hosts[index]);
+
+	if (risk)
+		return arena_strdup(d->arena, risk);
+	if (may_be_retired(facts, d, index))
+		return "the node is not known to be a member, and may have been retired on purpose";
+	return source ? NULL : "no source is known for some of the files";
+}
+
 void pki_survey(const struct discovery *d, const struct catalog *catalog,
 		struct host_files out[CLUSTER_MEMBERS_MAX])
 {
@@ -302,9 +402,11 @@ void pki_survey(const struct discovery *d, const struct catalog *catalog,
 	for (size_t i = 0; i < facts->count; i++) {
 		const struct surveyed_host *host = &facts->hosts[i];
 		out[i].wrong = file_faults_text(host, d->arena);
-		out[i].source = out[i].wrong && host->is_control_plane
+		out[i].advice = arena_strdup(d->arena, find_advice(host));
+		out[i].source = out[i].wrong && !out[i].advice && host->is_control_plane
 					? find_source(facts, d, catalog, host)
 					: NULL;
+		out[i].risk = out[i].wrong ? find_risk(facts, d, i, out[i].source) : NULL;
 		out[i].lost_key = arena_strdup(d->arena, file_faults_lost_key(facts, host));
 		out[i].expired = arena_strdup(d->arena, host->expired);
 		out[i].no_renewal = arena_strdup(d->arena, host->no_renewal);

@@ -15,8 +15,14 @@ struct host_files {
 	const char *wrong; /* "/etc/kubernetes/pki/ca.crt is missing, and 12 more files are ..." */
 	/* Where repair files would take all of them from: "cp-2", "the store", "kubeadm". */
 	const char *source;
-	const char *lost_key;   /* the first encryption key that the data needs and it lacks */
-	const char *expired;    /* "/etc/kubernetes/pki/apiserver.crt has expired on ..." */
+	/*
+	 * A clause: "kube-scheduler may have been stopped on purpose".  It is set with `wrong`,
+	 * unless it is proved that repair files loses nothing and undoes nobody's decision.
+	 */
+	const char *risk;
+	const char *advice;   /* what to do if there is no `source` because a person must decide */
+	const char *lost_key; /* the first encryption key that the data needs and it lacks */
+	const char *expired;  /* "/etc/kubernetes/pki/apiserver.crt has expired on ..." */
 	const char *no_renewal; /* why repair certs cannot help with that */
 	const char *unread;     /* why its files could not be read */
 };
@@ -25,7 +31,8 @@ struct host_files {
  * Fills out[] by host, with strings in d's arena.  Nodes may have failed, and `catalog` may be
  * NULL.  A healthy node costs two commands.  Only if an API server lacks a key that another one or
  * the store has, all values in etcd are read.  A node that was reset, or is not kubeadm's, has no
- * findings.
+ * findings.  API servers are asked for their keys, and parked manifests are sought, only after a
+ * fault was found.
  */
 void pki_survey(const struct discovery *d, const struct catalog *catalog,
 		struct host_files out[CLUSTER_MEMBERS_MAX]);

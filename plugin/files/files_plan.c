@@ -29,7 +29,7 @@ static int want_named(struct files *f, const char *name, struct err *err)
 		if (!text_same(d->hosts[i].node.name, name) &&
 		    !text_same(d->hosts[i].node.address, name))
 			continue;
-		f->repairs[i].wanted = f->repairs[i].named = true;
+		f->repairs[i].wanted = f->repairs[i].named = f->facts->hosts[i].gives_way = true;
 		if (host->unread)
 			return err_set(err, ERR_REMOTE, "%s: %s", name, host->unread);
 		if (host->is_control_plane)
@@ -59,6 +59,8 @@ static int choose_hosts(const struct files_settings *settings, struct files *f, 
 	for (size_t i = 0; i < settings->node_count; i++)
 		if (want_named(f, settings->nodes[i], err))
 			return -1;
+	if (settings->node_count)
+		file_faults_find(f->facts);
 	for (size_t i = 0; i < f->facts->count; i++) {
 		const struct surveyed_host *host = &f->facts->hosts[i];
 		struct host_repair *repair = &f->repairs[i];

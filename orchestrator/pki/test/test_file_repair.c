@@ -2,6 +2,8 @@
  * test_file_repair: what counts as a fault among three control planes' files, and how it is
  * repaired.
  */
+#include "base/json.h"
+#include "base/public_keys.h"
 #include "base/temp_dir.h"
 #include "base/test/tool.h"
 #include "kube/key_names.h"
@@ -71,6 +73,20 @@ static void read_host(size_t i, struct pki_host *host)
 	CHECK_INT(pki_host_add(host, &file, &err), 0);
 }
 
+/* The metadata of a snapshot that was taken with those files. */
+static const struct metadata *describe(const struct pki_host *files)
+{
+	static char token[SHA256_TEXT], etcd[FINGERPRINTS_SIZE];
+	static const struct metadata metadata = { .fingerprints[METADATA_TOKEN_KEY] = token,
+						  .cluster.ca_fingerprint = etcd };
+	const char *key = pki_host_text(files, PKI_DIR "/sa.pub"),
+		   *ca = pki_host_text(files, PKI_DIR "/etcd/ca.crt");
+
+	digest_sha256_hex(key, strlen(key), token);
+	CHECK_INT(certificate_fingerprints(ca, strlen(ca), etcd), 0);
+	return &metadata;
+}
+
 /* Three good hosts, after that script.  The store knows the CA of `stored`. */
 static struct file_facts *make_facts(const char *script, const char *needed_keys)
 {
@@ -90,6 +106,8 @@ static struct file_facts *make_facts(const char *script, const char *needed_keys
 	CHECK_INT(certificate_fingerprints(pem, strlen(pem), ca), 0);
 	*facts = (struct file_facts){ .count = HOSTS,
 				      .data_dir = "/var/lib/etcd",
+				      .newest = describe(&stored),
+				      .newest_is_signed = true,
 				      .stored_cas = ca,
 				      .needed_keys = needed_keys };
 	for (size_t i = 0; i < HOSTS; i++) {
@@ -130,6 +148,7 @@ static const char *repair_first(struct file_facts *facts, bool renews)
 	struct err err = ERR_INIT;
 	const char *lines = "";
 
+	repairs->named = facts->hosts[0].gives_way;
 	if ((renews ? file_repair_renew(facts, repairs, &err)
 		    : file_repair_restore(facts, &sources, repairs, &err)) ||
 	    file_repair_finish(&facts->hosts[0].files, repairs, "apiVersion: v", false, &err))
@@ -218,6 +237,86 @@ static void test_faults_and_repairs(void)
 		if (check_failures != before)
 			fprintf(stderr, "in the case: %s\n", cases[i].script);
 	}
+}
+
+#define TWO_WRONG "for i in 0 1; do cp other/$p/sa.* $i/$p; done"
+#define PARKED "mv 0/$m/kube-scheduler.yaml 0/$m/.parked"
+
+static void test_evidence_and_risk(void)
+{
+	static const struct {
+		const char *script;
+		const char *evidence, *repair, *risk; /* of the first host */
+		const char
+			*running; /* for each API server, the host whose sa.pub it uses, or '-' */
+		bool not_signed, named;
+	} cases[] = {
+		{ TWO_WRONG, "differs from that of cp-2, which the newest signed",
+		  "sa.key from cp-2", .risk = "sa.pub may have been changed" },
+		{ TWO_WRONG, "cp-2, which is in use", "sa.key from cp-2", "changed", "2--",
+		  .not_signed = true },
+		/* The snapshot was taken after the files had been changed. */
+		{ TWO_WRONG "; cp other/$p/sa.* 3/$p", "in use", "sa.key from cp-2", "changed",
+		  .running = "222" },
+		{ TWO_WRONG, "nothing proves", "error: ", "changed", .running = "00-" },
+		{ "cp other/$p/sa.* 0/$p", "nothing proves", "error: ", "changed",
+		  .not_signed = true },
+		{ "cp other/$p/sa.* 0/$p", "nothing proves", "sa.key from cp-1", "changed",
+		  .not_signed = true, .named = true },
+		{ "for i in 0 1; do cp other/$p/etcd/* $i/$p/etcd; done", "etcd/ca.crt differs",
+		  "etcd/ca.key from cp-2", .risk = "changed" },
+		{ "rm -r 0/$p", "is missing", .repair = "sa.key from cp-1" },
+		{ "rm -r [012]/$p", "is missing", .repair = "sa.key from the store" },
+		{ "rm 0/$p/sa.*", "is missing", "from cp-1", .running = "-1-", .not_signed = true },
+		{ "rm 0/$p/sa.*", "is missing", "from cp-1", "nothing proves", .not_signed = true },
+		{ "rm 0/$p/ca.key 0/$p/apiserver.*", "is missing", "ca.key from cp-1",
+		  .risk = "ca.key may have been removed" },
+		{ "rm 0/$m/kube-scheduler.yaml", "is missing", "from cp-1",
+		  .risk = "kube-scheduler may have been stopped on purpose" },
+		{ PARKED, "is missing, but .../.parked", "error: ", .risk = "stopped" },
+		{ PARKED, "/.parked", "from cp-1", "stopped", .named = true },
+		{ "sed -i '7s/^ //' 0/$m/kube-scheduler.yaml", "is damaged (YAML line 7",
+		  "from cp-1", .risk = "changed" },
+		{ "sed -i.bak '7s/^ //' 0/$m/kube-scheduler.yaml",
+		  "line 7...kubelet uses ...yaml.bak", "error: ", .risk = "changed" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		scoped(file_facts) struct file_facts *facts = make_facts(cases[i].script, NULL);
+		struct surveyed_host *hosts = facts->hosts;
+		struct arena *arena = hosts->files.arena;
+		const char *running = cases[i].running;
+		const int before = check_failures;
+		for (size_t k = 0; running && k < HOSTS; k++)
+			if (running[k] != '-')
+				hosts[k].token_keys = public_keys_of(
+					arena, pki_host_text(&hosts[running[k] - '0'].files,
+							     PKI_DIR "/sa.pub"));
+		facts->newest_is_signed = !cases[i].not_signed;
+		hosts->gives_way = cases[i].named;
+		file_faults_find(facts);
+		CHECK_HAS(file_faults_text(hosts, arena), cases[i].evidence);
+		if (cases[i].risk)
+			CHECK_HAS(file_faults_risk(facts, hosts), cases[i].risk);
+		else
+			CHECK_STR(file_faults_risk(facts, hosts), NULL);
+		CHECK_HAS(repair_first(facts, false), cases[i].repair);
+		if (check_failures != before)
+			fprintf(stderr, "in case %zu: %s\n", i, cases[i].script);
+	}
+}
+
+static void test_key_ids_of_an_api_server(void)
+{
+	static const char text[] = "{\"keys\": [{}, {\"kid\": \"else\"}, "
+				   "{\"kid\": \"47DEQpj8HBSa-_TImW-5JCeuQeRkm5NMpJWZG3hSuFU\"}]}";
+	scoped(arena) struct arena *arena = arena_new();
+	const struct tree *jwks = json_parse(arena, text, strlen(text), sizeof(text), NO_ERR);
+	char hash[SHA256_TEXT];
+
+	digest_sha256_hex("", 0, hash);
+	CHECK_STR(public_keys_of_jwks(arena, jwks), hash);
+	CHECK_STR(public_keys_of_jwks(arena, NULL), NULL);
 }
 
 static void test_etcd_gets_its_own_name_and_cannot_found_a_cluster(void)
@@ -329,7 +428,9 @@ static void test_end(void)
 	CHECK_INT(temp_dir_remove(&root, &err), 0);
 }
 
-TESTS(TEST(test_faults_and_repairs), TEST(test_etcd_gets_its_own_name_and_cannot_found_a_cluster),
+TESTS(TEST(test_faults_and_repairs), TEST(test_evidence_and_risk),
+      TEST(test_key_ids_of_an_api_server),
+      TEST(test_etcd_gets_its_own_name_and_cannot_found_a_cluster),
       TEST(test_a_lost_flag_returns_and_nothing_is_taken_away),
       TEST(test_flags_that_name_the_cluster_are_not_readdressed),
       TEST(test_what_the_caller_must_know),

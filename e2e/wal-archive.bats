@@ -199,6 +199,21 @@ assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l
 	assert_equal "$(find "$STORE/log" -type f -printf '%f\n' | cut -d _ -f 1 | sort -u | wc -l)" 1
 }
 
+@test "of two archivers that began on an empty store the first goes on: --at last has it all" {
+	local first
+	ship
+	first=$ARCHIVE
+	sleep 1 # chains are named by the second
+	STORE=$WORK/second ship # it does not see what the first has stored
+	stop
+	cp -r "$WORK"/second/* "$STORE"
+	put later
+	await_stored later
+	ARCHIVE=$first stop
+	run -0 recover last "$SHARED/key"
+	assert_output --partial 'the recovery point is revision 4,'
+}
+
 is_purged() { ! compgen -G "$NODE/etcd-data/member/wal/000000000000000[01]-*"; }
 
 # bats test_tags=long

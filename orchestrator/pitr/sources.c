@@ -95,22 +95,50 @@ uint64_t sources_choose_timeline(struct sources *s, struct recovery_target targe
 	return chosen ? chosen : present;
 }
 
+/*
+ * Two archivers that start together each begin a chain, and the one that began first may be the one
+ * that goes on.  An earlier chain that had ended before the snapshot's own began does not count: a
+ * restore by hand may lie between them.
+ */
+static bool outlasts_span(const struct wal_segment *segment, const struct metadata *base,
+			  uint64_t own_chain, uint64_t reached)
+{
+	return segment->chain < own_chain && segment->until > own_chain &&
+	       segment->until >= wal_archive_base_time(base) && segment->last > reached;
+}
+
+/* The last entry that the snapshot's own chain reaches without a hole; 0: it has none after it. */
+static uint64_t span_end(const struct wal_archive *archive, const struct metadata *base)
+{
+	struct wal_span span = { .count = 0 };
+	uint64_t end = 0;
+
+	wal_archive_span(archive, base, &span);
+	for (size_t i = 0; i < span.count; i++)
+		end = span.segments[i].last > end ? span.segments[i].last : end;
+	return end;
+}
+
 void sources_use_archive(struct sources *s, const struct metadata *base)
 {
-	struct metadata later = *base;
+	const struct wal_segment *own;
+	const uint64_t own_chain = wal_archive_chain(&s->archive, base, &own) ? own->chain : 0;
+	const uint64_t reached = span_end(&s->archive, base);
+	struct metadata other = *base;
 
 	s->keys = (struct decoder_settings){ &s->settings->keys->identities,
 					     &s->settings->keys->passphrase, MEMORY_MAX };
 	wal_joined_drop_stores(s->wal);
-	later.took_ms = 0;
+	other.took_ms = 0;
 	/* the source that is added last is read first */
 	for (size_t i = s->archive.count; i--;) {
 		const struct wal_segment *segment = &s->archive.segments[i];
-		if (segment->cluster_id != base->cluster.id || segment->chain <= base->taken_at ||
-		    segment->chain == later.taken_at)
+		if (segment->cluster_id != base->cluster.id || segment->chain == other.taken_at ||
+		    (segment->chain <= base->taken_at &&
+		     !outlasts_span(segment, base, own_chain, reached)))
 			continue;
-		later.taken_at = segment->chain;
-		wal_joined_add(s->wal, wal_archive_source(&s->archive, &later, &s->keys),
+		other.taken_at = segment->chain;
+		wal_joined_add(s->wal, wal_archive_source(&s->archive, &other, &s->keys),
 			       base->cluster.id);
 	}
 	if (s->archive.count)

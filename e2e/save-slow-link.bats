@@ -90,3 +90,25 @@ copies_by() { saves_by "$1" --member cp-1 --database "$NODE/etcd-data/member/sna
 	assert_equal "$(find "$WORK/store" -type f | wc -l)" 2
 	plugin verify latest --from "$WORK/store"
 }
+
+@test "a slow save gives up before the writes of its time fill etcd's quota" {
+	node_start
+	etcd_fill 40 # far more than the buffers on the way can take
+	seq -f 'put small-%0200g x' 100 | etcd_write # or each write would copy a large value
+	etcdctl --command-timeout 60s defrag
+	etcd_stop
+	echo "--quota-backend-bytes=$((42 << 20))" >>"$NODE/etcd.flags"
+	sed -i "/^    - etcd/a\    - $(tail -n 1 "$NODE/etcd.flags")" "$NODE"/etc/*/manifests/etcd.yaml
+	etcd_start
+	stub zstd 'exec /usr/bin/zstd --single-thread -c' # its threads would buffer all of it
+	node_door 1000000000 cut 250000
+	background "$WORK/writes" curl -s --rate 10/s --cacert "$NODE/pki/ca.crt" \
+		--cert "$NODE/pki/server.crt" --key "$NODE/pki/server.key" \
+		"https://127.0.0.1:$ETCD_PORT/v3/kv/put?[1-9999]" \
+		-d "{\"key\": \"aw==\", \"value\": \"$(printf %04000d 0)\"}"
+	run -1 on_node save "$WORK/store/s.db" --ssh-port "$DOOR"
+	assert_line --regexp '^error: cp-1: .*given up.*quota of 42'
+	assert_line --regexp '^hint: .*--direct'
+	assert_equal "$(ls -A "$WORK/store")" ''
+	etcdctl put still works
+}

@@ -222,7 +222,8 @@ static int stream_part(struct node *node, void *arg, struct err *err)
 							    node->index == first_chosen(save),
 					  .deadline = save->deadline,
 					  .allow_degraded = save->settings->allow_degraded,
-					  .file = save_database_file(save, node->index) };
+					  .file = save_database_file(save, node->index),
+					  .view = save->found };
 	if (read_signer(node, part, err) || member_snapshot_stream(node, &part->stream, err))
 		return err_in(err, "%s", node->name);
 	return 0;

@@ -41,7 +41,8 @@ int live_snapshot_of(const struct discovery *d, size_t chosen, struct member_sna
 				       .shows_progress = !quiet,
 				       .deadline = stream->deadline,
 				       .allow_degraded = stream->allow_degraded,
-				       .file = stream->file };
+				       .file = stream->file,
+				       .view = d };
 	if (fleet_run_on(d->fleet, chosen, member_snapshot_stream, &job, err))
 		return err_in(err, "%s", d->hosts[chosen].node.name);
 	stream->members = job.members;

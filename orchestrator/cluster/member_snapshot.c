@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "cluster/member_health.h"
+#include "cluster/quota_watch.h"
 #include "db/etcd_db_meta.h"
 #include "etcd/etcd_snapshot.h"
 #include "snapshot/database_copy.h"
@@ -66,6 +67,7 @@ struct source {
 	struct etcd_client *client; /* NULL: from `copy` */
 	struct database_copy copy;
 	uint64_t size, least_revision;
+	struct quota_watch *watch;
 };
 
 /* One try, by one way. */
@@ -142,7 +144,11 @@ static int attempt_write(void *arg, const void *data, size_t len, struct err *er
 	if (a->held && probe_line(a, data, len, err))
 		return -1;
 	a->size += len;
-	return a->held ? 0 : pass_on(a, data, len, err);
+	if (a->held)
+		return 0;
+	/* As with a sink that fails, neither the way nor the member is to blame. */
+	a->sink_failed = quota_watch_check(a->source->watch, a->size, err) != 0;
+	return a->sink_failed ? -1 : pass_on(a, data, len, err);
 }
 
 static int read_by(struct attempt *a, enum compress_kind compressor, struct err *err)
@@ -249,6 +255,8 @@ static int open_source(struct source *s, struct err *err)
 			return -1;
 	} else if (check_member(job, s->client, &s->least_revision, err)) {
 		return -1;
+	} else if (job->view) {
+		quota_watch_begin(s->watch, job->view, s->node, &job->status);
 	}
 	s->size = job->file ? s->copy.size : job->status.db_size;
 	return 0;
@@ -275,7 +283,8 @@ int member_snapshot_stream(struct node *node, void *arg, struct err *err)
 	struct bolt_map map;
 	scoped(etcd_client) struct etcd_client *client =
 		job->file ? NULL : etcd_client_new(node, job->member, deadline_in(ASK_MS), err);
-	struct source source = { .node = node, .job = job, .client = client };
+	scoped(quota_watch) struct quota_watch watch = { .quota = 0 };
+	struct source source = { .node = node, .job = job, .client = client, .watch = &watch };
 	struct attempt attempt = { .source = &source };
 
 	if ((!job->file && !client) || open_source(&source, err))

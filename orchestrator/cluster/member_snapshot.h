@@ -9,6 +9,8 @@
 #include "kube/key_names.h"
 #include "snapshot/stream.h"
 
+struct discovery;
+
 struct member_snapshot {
 	/* set by the caller */
 	const struct member *member;
@@ -21,8 +23,9 @@ struct member_snapshot {
 	void *arg;
 	bool shows_progress; /* a bar on a terminal; only one job at a time may */
 	uint64_t deadline;
-	bool allow_degraded; /* accept an unhealthy member */
-	const char *file;    /* copy this database file on the node; NULL: ask etcd */
+	bool allow_degraded;          /* accept an unhealthy member */
+	const char *file;             /* copy this database file on the node; NULL: ask etcd */
+	const struct discovery *view; /* of the node, for quota_watch.h; NULL: no watch */
 	/* the result */
 	struct bolt_age age;
 	unsigned health; /* the member's problems: see member_health.h; 0 without allow_degraded */

@@ -9,7 +9,16 @@
 #include "plugin/save/outcome.h"
 #include "wal/reader.h"
 
-enum { ARCHIVE_BASES = 3 }; /* base snapshots in one hour, at most */
+enum {
+	ARCHIVE_BASES = 3, /* base snapshots for one WAL in one hour, at most */
+	ARCHIVE_BASES_KNOWN = ARCHIVE_BASES * CLUSTER_MEMBERS_MAX,
+};
+
+/* A restore begins a WAL with another cluster id, and `repair node` one with another member id. */
+struct archive_base {
+	uint64_t cluster_id, member_id;
+	uint64_t ms; /* when it was taken; 0: there is none */
+};
 
 struct archive {
 	const struct discover_settings *discover;
@@ -26,9 +35,10 @@ struct archive {
 	uint64_t lost_until;   /* the end of the newest hole that was reported, likewise */
 	uint64_t read_back_to; /* the index up to which the checks have read the segments back */
 	uint64_t reported_ms;  /* when the metrics were last sent */
-	uint64_t bases_ms[ARCHIVE_BASES]; /* when the last bases were taken, the newest first */
-	unsigned refused_bases;           /* in a row, by the store */
-	uint64_t hold_until_ms;           /* no other is taken before then */
+	uint64_t cluster_id, member_id;                 /* of the WAL that is open */
+	struct archive_base bases[ARCHIVE_BASES_KNOWN]; /* the newest first */
+	unsigned refused_bases;                         /* in a row, by the store */
+	uint64_t hold_until_ms;                         /* no other is taken before then */
 	char view[SHA256_TEXT]; /* a hash of the cluster's versions and keys at the last check */
 	bool starts_over;       /* those or the recipients have changed: archive_run() returns */
 	bool is_failing;        /* nothing has worked since the last error */

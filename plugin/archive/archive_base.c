@@ -62,10 +62,16 @@ uint64_t archive_hold_ms(unsigned failures)
 /* Snapshots without end would burden etcd, and push all good ones out of the store. */
 int archive_may_save(const struct archive *a, struct err *err)
 {
-	if (a->bases_ms[ARCHIVE_BASES - 1] && now_ms() < a->bases_ms[ARCHIVE_BASES - 1] + BASES_MS)
-		return err_set(err, ERR_UNSAFE,
-			       "the WAL needs a new snapshot, but has had %d in the last hour",
-			       ARCHIVE_BASES);
+	unsigned recent = 0;
+
+	for (const struct archive_base *b = a->bases; b < a->bases + ARCHIVE_BASES_KNOWN; b++)
+		recent += b->ms && now_ms() < b->ms + BASES_MS && b->cluster_id == a->cluster_id &&
+			  b->member_id == a->member_id;
+	if (recent >= ARCHIVE_BASES)
+		return err_set(
+			err, ERR_UNSAFE,
+			"the WAL needs a new snapshot, but %d were begun for it in the last hour",
+			ARCHIVE_BASES);
 	if (!ms_until(a->hold_until_ms))
 		return 0;
 	err_set(err, ERR_STORE,
@@ -89,9 +95,10 @@ static int save_discovered(struct archive *a, struct discovery *d, int failed, s
 	outcome.wal_state.exists = false; /* two metrics files must not have the same metric */
 	save_outcome_report(&outcome, a->monitoring);
 	a->reported_ms = 0;
-	if (saved.streamed) {
-		memmove(a->bases_ms + 1, a->bases_ms, (ARCHIVE_BASES - 1) * sizeof(a->bases_ms[0]));
-		a->bases_ms[0] = now_ms();
+	/* One that was given up near etcd's quota has burdened the member, too. */
+	if (saved.streamed || (err->code == ERR_ETCD && err->cause == CAUSE_NO_SPACE)) {
+		memmove(a->bases + 1, a->bases, sizeof(a->bases) - sizeof(a->bases[0]));
+		a->bases[0] = (struct archive_base){ a->cluster_id, a->member_id, now_ms() };
 	}
 	if (!saved.count && (err->code == ERR_STORE || err->code == ERR_FILE))
 		a->hold_until_ms = deadline_in(archive_hold_ms(++a->refused_bases));

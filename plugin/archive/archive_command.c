@@ -30,7 +30,7 @@ static bool must_exit(const struct archive *archive, const struct err *err)
 {
 	if (err->cause == CAUSE_DENIED)
 		return true;
-	return !archive->shipped && !archive->bases_ms[0] && !archive->refused_bases &&
+	return !archive->shipped && !archive->bases[0].ms && !archive->refused_bases &&
 	       (err->code == ERR_USAGE || err->code == ERR_CONFIG || err->code == ERR_HOSTKEY ||
 		err->lasts);
 }

@@ -40,6 +40,8 @@ int follower_open(struct follower *f, struct node *node, const struct member *me
 	f->client = f->reader ? etcd_client_new(node, member, deadline_in(KEY_MS), err) : NULL;
 	if (!f->client)
 		return -1;
+	f->archive->cluster_id = f->reader->cluster_id;
+	f->archive->member_id = f->reader->member_id;
 	f->signer = etcd_client_certificate(f->client);
 	if (f->signer &&
 	    signature_chain(f->signer, &chain, &why)) { /* then no snapshot is, either */

@@ -48,4 +48,21 @@ static void test_hold(void)
 	CHECK_INT(archive_hold_ms(1000), 1800 * 1000);
 }
 
-TESTS(TEST(test_recipients_of_chain), TEST(test_hold))
+static void test_limit_is_for_one_wal(void)
+{
+	static const struct {
+		uint64_t cluster_id, member_id;
+		int result;
+	} cases[] = { { 1, 1, -1 }, { 2, 1, 0 }, { 1, 2, 0 } };
+	const uint64_t now = now_ms();
+	struct archive a = { .bases = {
+				     { 1, 1, now }, { 2, 1, now }, { 1, 1, now }, { 1, 1, now } } };
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		a.cluster_id = cases[i].cluster_id;
+		a.member_id = cases[i].member_id;
+		CHECK_INT(archive_may_save(&a, NO_ERR), cases[i].result);
+	}
+}
+
+TESTS(TEST(test_recipients_of_chain), TEST(test_limit_is_for_one_wal), TEST(test_hold))

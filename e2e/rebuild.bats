@@ -121,6 +121,7 @@ setup_file() {
 	sleep 10 # only the writes of this time may be lost
 	lose rb-old rb-spare
 	blank_up rb-new=api.test
+	load_image rb-new # the rebuild waits for the archive's pod
 	attempt restore by_flags restore latest --yes
 	on rb-new 'mkdir -p /var/lib/kubelet && echo {} >/var/lib/kubelet/config.json'
 	files_of rb-new >"$SHARED/blank"
@@ -194,6 +195,11 @@ setup_file() {
 	assert_equal "$(configmap shipped)" 'after every snapshot'
 	run -0 on rb-new 'ctr -n k8s.io snapshots ls; cat /proc/mounts; ls /etc/kubernetes/etcd-backup'
 	refute_output --regexp '/tmp/tmp\.|replay'
+}
+
+@test "the rebuild ends when the archive's pod ships from the new host" {
+	result rebuilt 0
+	assert_line --regexp '^The backups go on'
 }
 
 @test "the worker comes back untouched, and its containers were never restarted" {

@@ -60,6 +60,7 @@ assert_nothing_is_lost() {
 	STORE=$WORK/store ETCD_BACKUP_IDENTITY=$WORK/kit.txt \
 		wait_for 180 "the WAL in the store" is_shipped the-last-write
 	end_process "$PID"
+	plugin archive --disable # or recover would wait for it
 	lose rc-old
 	run -1 plugin recover --yes
 	assert_line --regexp '^hint: .*recover --nodes'

@@ -138,6 +138,7 @@ has_started_empty() { on_nodes discover | grep ' leader '; }
 	kill -STOP "$WRITER"
 	sleep 12 # only the writes of the last 10 s may be lost
 	end_process "$PID"
+	plugin archive --disable # or recover would wait for it
 	empty_member "$FIRST_NODE" "$SECOND_NODE" "$THIRD_NODE"
 	wait_for 60 "an empty etcd" has_started_empty
 

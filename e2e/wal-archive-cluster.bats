@@ -32,6 +32,7 @@ lines_said() { (($(grep -c "$2" "$WORK/log") >= $1)); }
 	empty_member "$FIRST_NODE" "$SECOND_NODE" "$THIRD_NODE"
 
 	run -0 on_nodes restore --at last --from "$STORE" --identity "$WORK/key" --yes
+	assert_line --regexp '^The backups go on'
 	assert_equal "$(configmap shipped)" still-there
 	said 2 '^snapshot .* saved'
 	put_configmap shipped later-on

@@ -26,3 +26,6 @@ int wal_state_read(struct store *store, const char *cluster_uid, struct wal_stat
 /* Replaces the document; needs no right to delete.  -1: the store's error. */
 int wal_state_write(struct store *store, const char *cluster_uid, const struct wal_state *state,
 		    struct err *err);
+
+/* Sets *any: whether the store expects the WAL of any cluster.  -1: as wal_state_read(). */
+int wal_state_expects_any(struct store *store, bool *any, struct err *err);

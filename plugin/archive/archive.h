@@ -220,3 +220,24 @@ bool follower_has_entry(const struct follower *f, uint64_t index, const char *ha
 int stored_wal_fill_holes(const struct follower *f, struct stored_wal *stored, struct err *err);
 int stored_wal_read_back(const struct follower *f, const struct stored_wal *stored,
 			 struct err *err);
+
+/* The last segment of the chain before stored->chain, if entries are missing between the two. */
+const struct wal_segment *stored_wal_before_gap(const struct stored_wal *stored);
+
+/*
+ * Continues the chain of `before`, which is that segment, up to stored->chain.  -1: UNSAFE (the
+ * member's WAL does not join the two), CORRUPT, or the store's error.
+ */
+int stored_wal_close_gap(const struct follower *f, const struct stored_wal *stored,
+			 const struct wal_segment *before, struct err *err);
+
+/* --- archive_await.c: the end of a repair. */
+
+/*
+ * If the store given->store->from expects the WAL of the cluster of `access`, waits until new WAL
+ * arrives: for three minutes, or given->timeout_ms if that is less.  Then it closes a gap that
+ * the archive has just left, for which it needs the recipients of `given`.  A store that does not
+ * say what it expects, and a gap that stays, are warnings.  -1: ALARM.
+ */
+int archive_await(const struct save_settings *given, const struct discover_settings *access,
+		  struct err *err);

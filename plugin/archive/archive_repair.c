@@ -96,7 +96,7 @@ bool follower_has_entry(const struct follower *f, uint64_t index, const char *ha
  * Stores the entries of `range`.  Returns 1, or 0 if the member no longer has them all.  When each
  * was read is lost with its segment, but it was no later than range.until.
  */
-static int refill(const struct follower *f, struct wal_segment range, struct err *err)
+static int store_range(const struct follower *f, struct wal_segment range, struct err *err)
 {
 	struct err unread = ERR_INIT;
 	scoped(reader) struct wal_reader *reader = open_reader_at(f, range.first, &unread);
@@ -120,6 +120,15 @@ static int refill(const struct follower *f, struct wal_segment range, struct err
 		segment.first = segment.last;
 		segment.since = segment.until;
 	}
+	return 1;
+}
+
+static int refill(const struct follower *f, struct wal_segment range, struct err *err)
+{
+	const int stored = store_range(f, range, err);
+
+	if (stored != 1)
+		return stored;
 	print_warning("the WAL in the store had lost the entries %llu to %llu; they are stored "
 		      "again, from %s",
 		      (unsigned long long)range.first, (unsigned long long)range.last,
@@ -165,6 +174,49 @@ int stored_wal_fill_holes(const struct follower *f, struct stored_wal *s, struct
 	const int failed = wal_archive_list(f->store, &s->archive, err);
 	find_base(s, f->reader->cluster_id);
 	return failed;
+}
+
+const struct wal_segment *stored_wal_before_gap(const struct stored_wal *s)
+{
+	const struct wal_segment *at, *end = NULL;
+
+	if (!s->base)
+		return NULL;
+	const struct metadata earlier = { .cluster.id = s->chain->cluster_id,
+					  .taken_at = s->chain->chain - 1 };
+	for (size_t left = wal_archive_chain(&s->archive, &earlier, &at); left; left--, at++)
+		end = !end || at->last > end->last ? at : end;
+	return end && end->last < s->chain->first ? end : NULL;
+}
+
+int stored_wal_close_gap(const struct follower *f, const struct stored_wal *s,
+			 const struct wal_segment *before, struct err *err)
+{
+	const struct wal_segment *after = s->chain;
+	const struct wal_segment gap = { .cluster_id = before->cluster_id,
+					 .chain = before->chain,
+					 .first = before->last,
+					 .last = after->first,
+					 .since = before->until,
+					 .until = after->since > before->until ? after->since
+									       : before->until };
+	char before_hash[SHA256_TEXT], after_hash[SHA256_TEXT];
+	struct wal_state state = s->state;
+	int stored = 0;
+
+	if (wal_segment_get(f->wal, before, follower_ca(f), NULL, NULL, before_hash, err) ||
+	    wal_segment_get(f->wal, after, follower_ca(f), NULL, NULL, after_hash, err))
+		return -1;
+	if (follower_has_entry(f, before->last, before_hash) &&
+	    follower_has_entry(f, after->last, after_hash))
+		stored = store_range(f, gap, err);
+	if (stored != 1)
+		return stored ? -1
+			      : err_set(err, ERR_UNSAFE, "the entries were not found on %s",
+					f->node->name);
+	state.overlaps = true;
+	return state.chain == after->chain ? wal_state_write(f->store, f->cluster_uid, &state, err)
+					   : 0;
 }
 
 static bool has_twin(const struct stored_wal *s, const struct wal_segment *segment)

@@ -86,6 +86,7 @@ static int parse_command(const struct recover *r, const char *const words[], str
 		copy[count] = arena_strdup(r->arena, words[count]);
 	int failed = options_parse(count, copy, out, err);
 	out->profile.is_announced = true;
+	out->run.defers_archive = true;
 	failed = failed || profile_apply(out, r->arena, err);
 	snapshot_keys_release(&out->keys);
 	out->save.keys = out->snapshot.keys = r->opts->snapshot.keys;
@@ -410,6 +411,8 @@ static int cmd_recover(const struct options *opts, struct err *err)
 		return -1;
 	int status = repair_all(&r, err);
 	status = status < 0 ? err_status(err->code) : status;
+	if (!status && r.repairs->first)
+		status = operation_await_archive(r.access, r.access->store.from, r.nodes, err);
 	if (r.cluster && output_is_document(opts->print.output) &&
 	    print_document(&r, !status && !r.findings->first, &unprinted) && !status &&
 	    !r.repairs->first) {

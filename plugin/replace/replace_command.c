@@ -110,7 +110,12 @@ static const struct flag replace_flags[] = {
 	{ GROUP_ACTION, "assume-down", 0, FLAG_BOOL, OPTION(without.assume_down), NULL,
 	  "With --with: assume that NODE is down, even if this cannot be checked" },
 	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
-	  "If the API is down, take the nodes' addresses from the newest snapshot in this store" },
+	  "The store that new WAL must reach afterwards.  If the API is down, its newest snapshot "
+	  "gives the nodes' addresses" },
+	{ GROUP_STORE, "encrypt-to", 0, FLAG_TEXTS, OPTION(save.encrypt_to), "age1...",
+	  "Encrypt the WAL that the archive has missed for this age recipient; may be repeated" },
+	{ GROUP_STORE, "recipients-file", 0, FLAG_TEXT, OPTION(save.recipients_file), "FILE",
+	  "The same for the age recipients in this file, one per line" },
 	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "wide|json|yaml|name",
 	  "wide: more detail; json, yaml: the plan of --dry-run; name: only the run's name" },
 	{ 0 },

@@ -1,5 +1,7 @@
 #include "plugin/run/operation.h"
 
+#include "cluster/member_state.h"
+#include "plugin/archive/archive.h"
 #include "plugin/cli/profile.h"
 #include "plugin/cli/prompt.h"
 #include "plugin/restore/plan_document.h"
@@ -150,9 +152,61 @@ void operation_plan_profile(struct operation_ctx *c, const struct tree *nodes)
 	plan_keep(c->plan, "nodes", nodes);
 }
 
+int operation_await_archive(const struct options *opts, const char *url, const char *nodes,
+			    struct err *err)
+{
+	const struct without_settings none = { .assume_down = false };
+	struct store_options store = opts->store;
+	struct save_settings given = opts->save;
+	const struct discover_settings access = { &opts->kube, &opts->ssh, &none, .store = &store,
+						  .nodes = nodes };
+
+	store.from = url;
+	store.version_at = NULL;
+	store.retry_ms = 0;
+	given.store = &store;
+	return archive_await(&given, &access, err) ? err_status(ERR_ALARM) : 0;
+}
+
+/* The store in which this run must see new WAL; NULL: none. */
+static const char *store_to_await(const struct operation_ctx *c)
+{
+	const struct plan *plan = c->plan;
+	const char *location = plan->snapshot.location;
+
+	if (plan->operation == &clean_operation || plan->operation == &drill_operation ||
+	    plan->ctx.quorum_lost || c->opts->rebuild.is_rehearsal || c->opts->run.defers_archive)
+		return NULL;
+	/* Without these checks, the store may be that of another cluster. */
+	if (tree_get(plan->ctx.ignored_checks, "origin") ||
+	    tree_get(plan->ctx.ignored_checks, "signature"))
+		return NULL;
+	if (c->opts->store.from)
+		return c->opts->store.from;
+	return location && strstr(location, "://") ? location : NULL;
+}
+
+/* The peers of a new member have the older WAL, so they are asked in its place. */
+static const char *hosts_to_ask(const struct operation_ctx *c)
+{
+	const struct discovery *view = c->plan->peers ? c->plan->peers : c->view;
+	struct arena *arena = c->plan->arena;
+	const char *list = NULL;
+
+	for (size_t i = 0; i < cluster_host_count(&view->cluster); i++) {
+		const struct host_ref host = cluster_host(&view->cluster, i);
+		if (!c->plan->peers || member_serves(&view->hosts[i]))
+			list = arena_join_list(
+				arena, list, ",",
+				arena_printf(arena, "%s=%s", host.name, host.address));
+	}
+	return list;
+}
+
 int operation_finish(struct operation_ctx *c, int status, struct err *err)
 {
 	const struct plan *plan = c->plan;
+	const char *url = store_to_await(c), *nodes = url ? hosts_to_ask(c) : NULL;
 	struct journal *journal = journal_reopen(NULL, plan->ctx.cluster->name, plan->ctx.run,
 						 plan_header(plan), NO_ERR);
 
@@ -164,7 +218,7 @@ int operation_finish(struct operation_ctx *c, int status, struct err *err)
 	if (journal) /* without this line, a resume only does the same again */
 		journal_add(journal, "finish", NULL, NULL, NULL, NO_ERR);
 	journal_free(journal);
-	return status;
+	return status ? status : operation_await_archive(c->opts, url, nodes, err);
 }
 
 static int apply_playbook(struct operation_ctx *c, enum run_kind how, struct err *err)

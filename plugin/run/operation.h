@@ -74,6 +74,13 @@ int operation_resume(struct operation_ctx *c, const struct earlier_run *earlier,
 int operation_finish(struct operation_ctx *c, int status, struct err *err);
 
 /*
+ * The last step of a repair: archive_await() for the store at `url` (NULL: none is known) and the
+ * cluster on `nodes`, which is a list as for --nodes.  Returns the exit status: 0, or 3 with *err.
+ */
+int operation_await_archive(const struct options *opts, const char *url, const char *nodes,
+			    struct err *err);
+
+/*
  * The first step of operation_run(), for a command that has slow work before it.  -1: there is
  * neither --yes nor a terminal (UNSAFE), -o does not fit (USAGE), or --report cannot be written.
  */

@@ -182,6 +182,8 @@ static const struct flag rollback_flags[] = {
 	{ GROUP_ACTION, "dry-run", 0, FLAG_DRY_RUN, OPTION(dry_run), "none|client|server",
 	  "Check every node and show the plan, but change nothing; client and server are the "
 	  "same" },
+	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
+	  "The store that new WAL must reach afterwards, if it expects an archive" },
 	{ 0 },
 };
 
@@ -196,6 +198,6 @@ const struct command rollback_command = {
 	.examples = "  # Undo yesterday's restore\n"
 		    "  kubectl etcd-backup rollback 20261121t104107-7f3a\n",
 	.flags = { change_flags, rollback_flags, run_name_flags, report_flags, ssh_flags,
-		   cluster_flags },
+		   cluster_flags, s3_flags },
 	.run = cmd_rollback,
 };

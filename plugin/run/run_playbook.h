@@ -14,6 +14,7 @@ struct run_settings {
 	const char *report;  /* a file; NULL: none */
 	uint64_t timeout_ms; /* 0: none */
 	bool yes, undo;
+	bool defers_archive; /* more repairs may follow, so the caller waits for the archive */
 };
 
 /* Reads a built-in playbook, and notes it and its type in the plan.  -1: CONFIG. */

@@ -174,7 +174,7 @@ DEB_BUILD := gcc make pkg-config libssh2-1-dev libuv1-dev libcurl4-openssl-dev l
              libyaml-dev libssl-dev libzstd-dev zlib1g-dev libexpat1-dev libc6-dev
 DEB_CHECK := clang clang-format clang-tidy cppcheck shellcheck
 DEB_TEST  := bats bats-assert bats-support ccache libclang-rt-14-dev openssh-server openssh-client openssl jq \
-             python3 curl procps git age zstd iproute2 tar python3-jsonschema chromium systemd sudo \
+             python3 curl procps git age zstd iproute2 nftables tar python3-jsonschema chromium systemd sudo \
              $(shell command -v npm >/dev/null || echo npm)
 SUDO      := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
 

@@ -156,7 +156,7 @@ killed_at() {
 	done
 	run -0 plugin restore "$WORK/prod.db" --nodes "${NODES%%,*}" --yes \
 		--without "$SECOND_NODE,$THIRD_NODE"
-	assert_line --regexp "member again.*: kubectl etcd-backup repair node ($SECOND_NODE|$THIRD_NODE)"
+	assert_line --regexp "member again.* etcd-backup repair node ($SECOND_NODE|$THIRD_NODE)"
 	put_configmap joined after
 
 	switch_on "$SECOND_NODE"

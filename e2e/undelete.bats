@@ -458,7 +458,7 @@ put_widget() {
 	run -1 undelete configmap/owner --yes
 	assert_line --regexp '^hint: .*resume undelete-1'
 	run -0 on_node resume undelete-1 --yes
-	assert_output --partial 'undelete command'
+	assert_output --partial 'the same command finishes that'
 	run ! in_node test -e "$LOCK"
 	run -0 undelete configmap/owner --yes
 	n get configmap dependent

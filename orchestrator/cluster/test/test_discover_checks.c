@@ -205,7 +205,7 @@ static void test_goes_on(void)
 		d.needs = NEED_ONE_HOST;
 		CHECK(!discover_tolerates(&d, errs));
 		errs[1] = ERR_INIT;
-		CHECK(discover_tolerates(&d, errs));
+		CHECK_INT(discover_tolerates(&d, errs), cases[i].code != ERR_CANCELLED);
 		/* all of them are told by whoever asked for that, but for who has ended it */
 		d.needs = NEED_NOTHING;
 		CHECK_INT(discover_tolerates(&d, errs), cases[i].code != ERR_CANCELLED);

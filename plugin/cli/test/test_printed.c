@@ -131,8 +131,8 @@ static bool is_prose(int count, char *words[], const char *word)
 		return false;
 	if (flag)
 		return flag->kind == FLAG_DURATION || flag->kind == FLAG_NUMBER;
-	return !text_same(word, "latest") &&
-	       !text_among(words[count - 1], " help repair runs playbook show completion ");
+	return !text_among(word, " latest clean ") &&
+	       !text_among(words[count - 1], " help repair playbook show completion ");
 }
 
 /* Splits the command line at `at`, which follows the program's name, into words[1...]. */
@@ -179,6 +179,7 @@ static int complete_words(struct arena *arena, int count, char *words[WORDS_MAX]
 		words[count++] = arena_strdup(arena, "0");
 	words[count] = NULL;
 	options_parse(count, words, &opts, &ignored);
+	command = command_find(opts.command); /* its name may have two words */
 	for (size_t n = opts.arg_count + (opts.at != NULL); n < command->args_min; n++)
 		words[count++] = arena_strdup(arena, "0");
 	for (size_t n = command->args_max; n < opts.arg_count; n++)

@@ -80,8 +80,8 @@ static void make_facts(const char *members, const char *with, struct discovery *
 		const char *name = arena_printf(d->arena, "%c", (int)('a' + i));
 		const char *url = arena_printf(d->arena, "https://10.0.0.%zu:2380", i + 1);
 		if (i) {
-			d->hosts[d->cluster.count].node.name = name;
-			d->hosts[d->cluster.count++] = found_of(letter, i + 1);
+			d->hosts[d->cluster.count] = found_of(letter, i + 1);
+			d->hosts[d->cluster.count++].node.name = name;
 		} else if (!with) {
 			f->found = found_of(letter, 1);
 			f->member = (struct member){ .name = name, .peer_url = url };

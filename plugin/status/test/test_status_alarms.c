@@ -705,7 +705,8 @@ static void test_table(void)
 
 	make_cluster(&m);
 	m.d.cluster.members[2] = (struct member){ 0 };
-	m.d.hosts[2] = (struct host){ .why_no_answer = "connect to 10.0.0.1: \x1b[31mrefused\n" };
+	m.d.hosts[2] = (struct host){ .node = m.d.hosts[2].node,
+				      .why_no_answer = "connect to 10.0.0.1: \x1b[31mrefused\n" };
 	m.s.nodes[1].checked.certificate_end = NOW;
 	add_entry(&m, "prod-1", "prod", "aa", CATALOG_OK, 7200);
 	evaluate_backup(&m, 0);

@@ -49,7 +49,6 @@ static int finish_restore(struct operation_ctx *c, struct err *err)
 	const struct tree *ignored = c->plan->ctx.ignored_checks;
 
 	(void)err;
-	discovery_release(c->view); /* Ctrl-C ends the program again */
 	/* Otherwise the store may be another cluster's, whose latest snapshot this would be. */
 	if (!tree_get(ignored, "origin") && !tree_get(ignored, "signature"))
 		new_base_save(&c->opts->save, &c->opts->discover, c->plan);

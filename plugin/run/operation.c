@@ -213,6 +213,8 @@ int operation_finish(struct operation_ctx *c, int status, struct err *err)
 	if (tree_string(plan->own, "profile") && tree_get(plan->own, "nodes"))
 		profile_update_nodes(tree_string(plan->own, "profile"),
 				     tree_get(plan->own, "nodes"));
+	if (c->view->fleet) /* Ctrl-C ends the program again */
+		fleet_release_signals(c->view->fleet);
 	if (!status && !plan->ctx.quorum_lost && plan->operation->finish)
 		status = plan->operation->finish(c, err);
 	if (journal) /* without this line, a resume only does the same again */

@@ -53,7 +53,7 @@ struct operation {
 	/* Follows that line, if etcd has a quorum.  What fails here is a warning. */
 	void (*end)(const struct plan_settings *settings, struct plan *plan,
 		    const struct discovery *view);
-	/* Comes last, if all has gone well.  It may release the view. */
+	/* Comes last, if all has gone well. */
 	int (*finish)(struct operation_ctx *c, struct err *err);
 };
 

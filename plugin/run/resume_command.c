@@ -154,7 +154,7 @@ static int restore_again(struct operation_ctx *c, const struct earlier_run *earl
 	again.discover.nodes = c->opts->discover.nodes
 				       ? c->opts->discover.nodes
 				       : tree_string(tree_get(c->plan->own, "newBase"), "nodes");
-	discovery_release(c->view); /* it has caught the signals */
+	fleet_release_signals(c->view->fleet);
 	if (status)
 		return status;
 	if (c->plan->type.on_blank_hosts) {

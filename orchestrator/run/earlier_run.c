@@ -248,7 +248,9 @@ void earlier_run_load_hosts(const struct earlier_run *earlier, const struct play
 		const struct run_state *state = &earlier->states[i];
 		ctx->nodes[i].data_existed = !state->found || state->data_existed;
 		ctx->nodes[i].voters_before = state->found ? state->voters_before : NULL;
-		ctx->nodes[i].joined_later = state->found ? state->joined_later : NULL;
+		ctx->nodes[i].joined_later =
+			tree_get(earlier->record ? earlier->record->joined_later : NULL,
+				 run_state_host_key(ctx->cluster, i));
 	}
 }
 

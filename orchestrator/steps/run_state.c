@@ -123,6 +123,17 @@ static void read_record(const struct tree *state, struct play_ctx *out)
 	out->snapshot_hash.plain.revision = out->snapshot_revision;
 }
 
+/* Each host notes those of all, for the process may die before every host has its record. */
+static struct tree *list_joined_later(const struct play_ctx *ctx, struct arena *arena)
+{
+	struct tree *map = tree_map(arena);
+
+	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++)
+		tree_set_shared(arena, map, run_state_host_key(ctx->cluster, i),
+				ctx->nodes[i].joined_later);
+	return map;
+}
+
 static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
 				  struct arena *arena)
 {
@@ -145,7 +156,7 @@ static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
 	tree_set_string(arena, state, "otherHosts",
 			cluster_hosts_text(ctx->cluster, ctx->cluster->count, arena));
 	tree_set_string(arena, state, "votersBefore", self->voters_before);
-	tree_set_shared(arena, state, "joinedLater", self->joined_later);
+	tree_set(arena, state, "joinedLater", list_joined_later(ctx, arena));
 	if (ctx->drill) {
 		tree_set_number(arena, state, "drillPort", ctx->drill->port);
 		tree_set_number(arena, state, "drillLimitSeconds", ctx->drill->limit_s);

@@ -46,7 +46,7 @@ struct run_state {
 	const char *other_hosts;   /* "name=address,...": those of the run that have no member */
 	struct play_ctx ctx;       /* the run as it began: only the fields of its record are set */
 	const char *voters_before; /* as in struct play_node */
-	const struct tree *joined_later;    /* the same */
+	const struct tree *joined_later;    /* the same of all hosts, by run_state_host_key() */
 	uint64_t drill_port, drill_limit_s; /* 0: the run is not a drill */
 	bool data_existed;
 };
@@ -136,3 +136,11 @@ int run_state_find_manifest(struct node *node, const char *pod, uint64_t deadlin
 
 /* Whether this can be the name of a run.  Check it before it becomes part of a path. */
 bool is_run_name(const char *name);
+
+/* The name of a host in a record.  That of a member does not depend on what --nodes calls it. */
+static inline const char *run_state_host_key(const struct cluster *cluster, size_t host)
+{
+	const struct host_ref ref = cluster_host(cluster, host);
+
+	return ref.member && ref.member->name ? ref.member->name : ref.name;
+}

@@ -175,7 +175,7 @@ setup_file() {
 
 @test "undone, the host is blank again" {
 	result undone 4
-	assert_output --partial reset-node
+	assert_output --partial 'undoing: stopping kubelet'
 	diff "$SHARED/blank" "$SHARED/blank-again"
 }
 

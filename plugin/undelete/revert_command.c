@@ -144,9 +144,10 @@ static int plan_revert(struct operation_ctx *c, struct err *err)
 
 	if (undelete_connect(all->u->settings, all->u, err))
 		return -1;
+	const struct target *named = all->u->targets; /* a search in the store replaces them */
 	c->is_needless = true;
 	for (size_t i = 0; i < c->opts->arg_count; i++) {
-		if (plan_one(all->u, all->u->targets[i].selector, &all->list[i], err))
+		if (plan_one(all->u, named[i].selector, &all->list[i], err))
 			return err_in(err, "%s", c->opts->args[i]);
 		c->is_needless &= all->list[i].method == REVERT_NOTHING;
 	}

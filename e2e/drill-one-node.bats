@@ -58,7 +58,7 @@ try() { plugin "$1" "$SNAPSHOT" "${FLAGS[@]}" "${@:2}"; }
 start() {
 	: >"$WORK/log"
 	background "$WORK/log" env --default-signal=INT \
-		"$PLUGIN" "$1" "$SNAPSHOT" "${FLAGS[@]}" "${@:2}"
+		"$PLUGIN" -v1 "$1" "$SNAPSHOT" "${FLAGS[@]}" "${@:2}"
 }
 processes() { pgrep -f -- "/tool/drill-.*$NODE" || true; }
 

@@ -8,7 +8,7 @@ load servers/members
 setup() {
 	members_start
 	for i in 1 2 3; do NODE=$MEMBERS/$i node_by_kubeadm; done
-	member 2 put /registry/minions/worker-1 x
+	for i in 1 2 3; do member 2 put /registry/minions/cp-$i x; done
 	on_members save "$WORK/s.db"
 	member_stop 1
 	members_serve 2 3

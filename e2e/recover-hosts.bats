@@ -77,7 +77,7 @@ assert_nothing_is_lost() {
 	assert_line --regexp '^hint: .*add --allow-incomplete'
 	mv "$WORK/segments" "$WORK/store/log"
 	# a recovery point is only in the memory of its process
-	background "$WORK/log" "$PLUGIN" rebuild --at last --nodes "$NODES" --yes
+	background "$WORK/log" "$PLUGIN" -v1 rebuild --at last --nodes "$NODES" --yes
 	wait_for 120 "the run" grep -q ' set-up-node$' "$WORK/log" || fail "$(<"$WORK/log")"
 	end_process "$PID"
 	run -0 at_terminal "$CLUSTER"$'\n'"$CLUSTER" recover --nodes "$NODES"

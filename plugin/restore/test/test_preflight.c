@@ -94,7 +94,7 @@ static void test_no_node(void)
 	check_row("cp-2", "ca", PREFLIGHT_NOT_MADE, "login failed");
 	check_row("cp-2", "space", PREFLIGHT_NOT_MADE, "login failed");
 	check_row(NULL, "members", PREFLIGHT_NOT_MADE, "not every node");
-	check_row(NULL, "snapshot", PREFLIGHT_NOT_MADE, "which cluster");
+	check_row(NULL, "origin", PREFLIGHT_NOT_MADE, "which cluster");
 	check_row(NULL, "storage", PREFLIGHT_NOT_MADE, "version");
 	plan_release(&plan);
 	discovery_release(&discovery);

@@ -156,8 +156,9 @@ static const char *find_parked(const struct pki_host *host, const char *pod)
 /* Another node's manifest would lack the edits that a copy on this node has. */
 static void add_manifest_fault(const struct search *s, const char *path, const char *pod)
 {
+	const char *parked = find_parked(s->files, pod);
 	const char *text = pki_host_text(s->files, path), *used = find_manifest(s->files, pod);
-	const char *copy = used ? used : find_parked(s->files, pod), *what = how_absent(s, path);
+	const char *copy = used ? used : parked, *what = how_absent(s, path);
 	struct file_fault fault = { FILE_MANIFEST, path, .name = pod };
 	struct err why = ERR_INIT;
 

@@ -175,6 +175,9 @@ static const char *find_key_fault(struct bolt_slice key, const struct bolt_slice
 		return "the key is below the range of its parent branch";
 	if (position->max.data && bolt_compare(key, position->max) >= 0)
 		return "the key is above the range of its parent branch";
+	/* bbolt writes a page's first key into its parent, so this page is from another time. */
+	if (!before && position->min.data && bolt_compare(key, position->min) != 0)
+		return "the first key differs from the entry in its parent branch";
 	return NULL;
 }
 

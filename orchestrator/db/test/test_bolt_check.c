@@ -189,10 +189,11 @@ static void test_damage(void)
 		{ BOLT_BRANCH, 40, 8, 7, "page 7 does not exist" },
 		{ BOLT_BRANCH, 40, 8, 2, "page 2 (byte 8192) is neither" },
 		{ BOLT_BRANCH, 48 + 7, 1, 9, "page 5, element 0 (byte 20496)...below" },
+		{ BOLT_BRANCH, 48 + 7, 1, 0, "page 5, element 0 (byte 20496)...first key differs" },
 		{ BOLT_BRANCH, 65 + 7, 1, 1, "page 5, element 0 (byte 20496)...above" },
 		{ BOLT_BRANCH, 65 + 7, 1, 5, "page 6, element 0 (byte 24592)...below" },
 		{ BOLT_ROOT, 16 + 8, 4, 0, "the key is empty" },
-		{ BOLT_LAST_LEAF, 48 + 7, 1, 6, "page 6, element 1 (byte 24608)...out of order" },
+		{ BOLT_LAST_LEAF, 32 + 8, 4, 1, "page 6, element 1 (byte 24608)...out of order" },
 	};
 
 	for (size_t i = 0; i < sizeof(damages) / sizeof(damages[0]); i++) {

@@ -82,6 +82,25 @@ static void add_member(struct wal_joined *joined, const struct member_wal *wal)
 		wal_joined_add_member(joined, wal->reader, wal->db_index, wal->db_term);
 }
 
+static struct wal_outage describe_outage(const struct gathering *g)
+{
+	struct wal_outage outage = { .cluster_id = 0 };
+
+	for (size_t i = 0; i < g->d->cluster.count; i++) {
+		const struct member_wal *live = &g->wals[i].live;
+		if (member_serves(&g->d->hosts[i]))
+			return (struct wal_outage){ .cluster_id = 0 };
+		if (live->reader && !outage.cluster_id)
+			outage.cluster_id = live->reader->cluster_id;
+		if (live->reader || !live->db_index)
+			continue;
+		outage.databases++;
+		outage.term = live->db_term > outage.term ? live->db_term : outage.term;
+		outage.applied = live->db_index > outage.applied ? live->db_index : outage.applied;
+	}
+	return outage;
+}
+
 struct wal_joined *cluster_wal_open(const struct discovery *d)
 {
 	const size_t count = d ? d->cluster.count : 0;
@@ -101,6 +120,8 @@ struct wal_joined *cluster_wal_open(const struct discovery *d)
 				log_warning("cannot read the WAL of %s: %s", d->hosts[i].node.name,
 					    errs[i].text);
 
+	if (d)
+		wal_joined_set_outage(wal, describe_outage(&g));
 	for (size_t i = 0, usable = d ? cluster_order_members(d, hosts) : 0; i < usable; i++)
 		add_member(wal, &g.wals[hosts[i]].live);
 	for (size_t age = 0; age < EARLIER_MAX; age++)

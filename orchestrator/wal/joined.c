@@ -44,6 +44,7 @@ struct wal_joined {
 	struct wal_mark base; /* the entry at the snapshot's consistent index */
 	struct wal_end end;
 	struct clock_offsets clocks;
+	struct wal_outage outage;
 };
 
 struct wal_joined *wal_joined_new(size_t members)
@@ -237,6 +238,23 @@ static size_t count_members(const struct wal_joined *wal, const struct wal_entry
 	return count;
 }
 
+static size_t count_unread(const struct wal_joined *wal)
+{
+	const size_t read = count_members(wal, NULL);
+
+	return read < wal->members ? wal->members - read : 0;
+}
+
+static bool is_in_outage(const struct wal_joined *wal)
+{
+	return wal->cluster_id && wal->cluster_id == wal->outage.cluster_id;
+}
+
+void wal_joined_set_outage(struct wal_joined *wal, struct wal_outage outage)
+{
+	wal->outage = outage;
+}
+
 /* Of the members that have the next entry pending, the one that would win an election; or NULL. */
 static const struct wal_reader *best_pending(const struct wal_joined *wal, struct wal_entry *out)
 {
@@ -276,14 +294,27 @@ static bool prove_pending(const struct wal_joined *wal, struct wal_entry *out)
 		    wal_reader_pending(best, slot->db_index, &applied) &&
 		    applied.term == slot->db_term)
 			return true;
-	return 2 * count_members(wal, out) > wal->members;
+	/* Nobody can overrule it any more, and the members that were not read may have had it. */
+	wal_reader_pending(best, wal_reader_last_pending(best), &applied);
+	const size_t unread =
+		is_in_outage(wal) && wal->outage.term <= applied.term ? count_unread(wal) : 0;
+	return 2 * (count_members(wal, out) + unread) > wal->members;
+}
+
+/* The members without a WAL whose databases end before the next entry; 0 if any goes further. */
+static size_t count_witnesses(const struct wal_joined *wal)
+{
+	return is_in_outage(wal) && wal->outage.applied < wal->next &&
+			       wal->outage.term <= wal->last.term
+		       ? wal->outage.databases
+		       : 0;
 }
 
 static void explain_end(struct wal_joined *wal)
 {
 	const unsigned long long next = wal->next;
 	const size_t read = count_members(wal, NULL);
-	const size_t unread = read < wal->members ? wal->members - read : 0;
+	const size_t unread = count_unread(wal);
 	struct wal_end *end = &wal->end;
 	const char *error = "", *further = NULL;
 	struct wal_entry pending;
@@ -314,6 +345,13 @@ static void explain_end(struct wal_joined *wal)
 			 "entry %llu may have been committed, but only the WALs of %zu of %zu "
 			 "members were read",
 			 next, read, wal->members);
+	} else if (read && count_witnesses(wal) &&
+		   2 * (read + count_witnesses(wal)) >= wal->members) {
+		end->kind = WAL_COMPLETE;
+		snprintf(end->why, sizeof(end->why),
+			 "the WALs of %zu of %zu members, and the databases of %zu more, go no "
+			 "further",
+			 read, wal->members, count_witnesses(wal));
 	} else if (2 * unread > wal->members && (read || wal->said_members)) {
 		/* the others were enough to go on without these */
 		end->kind = WAL_UNCERTAIN;

@@ -49,6 +49,19 @@ void wal_joined_add(struct wal_joined *wal, struct wal_source *source, uint64_t 
 void wal_joined_add_member(struct wal_joined *wal, struct wal_reader *reader, uint64_t index,
 			   uint64_t term);
 
+/* A cluster that has lost its quorum. */
+struct wal_outage {
+	uint64_t cluster_id;
+	size_t databases;       /* of members whose WAL cannot be opened */
+	uint64_t applied, term; /* the highest consistent index and term among these */
+};
+
+/*
+ * In that timeline, the whole of the newest log counts as committed, as it would after an election;
+ * except for entries that most members are known to lack.
+ */
+void wal_joined_set_outage(struct wal_joined *wal, struct wal_outage outage);
+
 /*
  * Chooses the timeline that the snapshot belongs to, by cluster id (of its metadata; 0: not known),
  * term and content, and goes to the entry after its consistent index.  May be called again with

@@ -101,6 +101,32 @@ static void test_the_last_write_needs_a_majority(void)
 	CHECK_STR(all_of(3, wals, 2), "1: 11 pending");
 }
 
+static void test_a_survivor_keeps_its_whole_log(void)
+{
+	static const struct {
+		size_t read;
+		struct wal_outage outage;
+		const char *want;
+	} rows[] = {
+		{ 1, { CLUSTER, 0, 0, 1 }, "1: 1111 pending" },
+		{ 1, { CLUSTER, 1, 4, 1 }, "1: 1111 complete" },
+		{ 1, { CLUSTER, 2, 5, 1 }, "1: 1111 pending" },
+		/* a later leader has overruled them */
+		{ 1, { CLUSTER, 1, 3, 2 }, "1: 11 pending" },
+		{ 3, { CLUSTER, 0, 0, 1 }, "1: 11 complete" }, /* most are known to lack them */
+		{ 1, { CLUSTER + 1, 1, 2, 1 }, "1: 11 pending" },
+	};
+	struct made_wal wals[3];
+
+	begin(wals);
+	made_entries(&wals[0], 1, 3, 4);
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		scoped(wal_joined) struct wal_joined *wal = joined(3, wals, rows[i].read);
+		wal_joined_set_outage(wal, rows[i].outage);
+		CHECK_STR(rest(wal), rows[i].want);
+	}
+}
+
 static void test_the_end_needs_a_majority(void)
 {
 	struct made_wal wals[3];
@@ -309,8 +335,9 @@ static void test_members_come_before_the_store(void)
 
 TESTS(TEST(test_members_come_before_the_store), TEST(test_the_deposed_leaders_gap_is_filled),
       TEST(test_the_oldest_entry_of_any_member), TEST(test_damage),
-      TEST(test_the_last_write_needs_a_majority), TEST(test_the_end_needs_a_majority),
-      TEST(test_an_emptied_member_hides_no_damage), TEST(test_members_that_joined_count),
-      TEST(test_a_majority_with_a_newer_rival), TEST(test_a_database_proves_the_last_write),
-      TEST(test_timelines_are_not_mixed), TEST(test_a_snapshot_needs_its_own_wal),
-      TEST(test_a_wal_that_begins_after_the_snapshot), TEST(test_the_wal_before_a_restore_is_found))
+      TEST(test_a_survivor_keeps_its_whole_log), TEST(test_the_last_write_needs_a_majority),
+      TEST(test_the_end_needs_a_majority), TEST(test_an_emptied_member_hides_no_damage),
+      TEST(test_members_that_joined_count), TEST(test_a_majority_with_a_newer_rival),
+      TEST(test_a_database_proves_the_last_write), TEST(test_timelines_are_not_mixed),
+      TEST(test_a_snapshot_needs_its_own_wal), TEST(test_a_wal_that_begins_after_the_snapshot),
+      TEST(test_the_wal_before_a_restore_is_found))

@@ -16,11 +16,13 @@ enum { KUBE_STORED_MAX = 2 * 1024 * 1024, KUBE_UID_SIZE = 64 };
 #define KUBE_SYSTEM_KEY "/namespaces/kube-system"
 #define KUBEADM_CONFIG_KEY "/configmaps/kube-system/kubeadm-config"
 #define KUBELET_CONFIG_KEY "/configmaps/kube-system/kubelet-config"
-/* What only `kubeadm init` writes.  They are of four kinds, for somebody may delete all of some. */
+/* What only `kubeadm init` writes.  They are of many kinds, for somebody may delete all of some. */
 #define KUBEADM_KEYS                                                               \
 	KUBEADM_CONFIG_KEY, KUBELET_CONFIG_KEY, "/clusterroles/kubeadm:get-nodes", \
 		"/clusterrolebindings/kubeadm:kubelet-bootstrap",                  \
-		"/roles/kube-system/kubeadm:nodes-kubeadm-config"
+		"/roles/kube-system/kubeadm:nodes-kubeadm-config",                 \
+		"/rolebindings/kube-system/kubeadm:kubelet-config",                \
+		"/serviceaccounts/kube-system/kube-proxy", "/daemonsets/kube-system/kube-proxy"
 #define CLUSTER_INFO_KEY "/configmaps/kube-public/cluster-info"
 
 /* An annotation of a Node. */

@@ -94,8 +94,7 @@ static int try_object(struct kube *client, struct arena *arena, const char *reso
 	return 0;
 }
 
-int write_trial(struct node *node, const struct apiserver *api, const char *address,
-		struct write_trial *out, struct err *err)
+int write_trial_with(struct kube *client, struct write_trial *out, struct err *err)
 {
 	/*
 	 * it fits Pod Security's level "restricted", which is checked before the webhooks are
@@ -110,13 +109,11 @@ int write_trial(struct node *node, const struct apiserver *api, const char *addr
 	static const char *const users[] = { "/etc/kubernetes/admin.conf",
 					     "/etc/kubernetes/super-admin.conf" };
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(kube) struct kube *client =
-		kube_through_node(node, api, address, deadline_in(ASK_MS), err);
 	const struct tree *services = NULL;
 	struct write_trial trial = { .refused = ERR_INIT };
 
 	/* only an administrator may read this list */
-	for (size_t i = 0; client && !services && i < 2; i++) {
+	for (size_t i = 0; !services && i < 2; i++) {
 		struct err why = ERR_INIT;
 		if (!kube_login_on_node(client, users[i], deadline_in(ASK_MS), &why))
 			services = kube_get(client, arena,
@@ -134,4 +131,13 @@ int write_trial(struct node *node, const struct apiserver *api, const char *addr
 		return -1;
 	*out = trial;
 	return 0;
+}
+
+int write_trial(struct node *node, const struct apiserver *api, const char *address,
+		struct write_trial *out, struct err *err)
+{
+	scoped(kube) struct kube *client =
+		kube_through_node(node, api, address, deadline_in(ASK_MS), err);
+
+	return client ? write_trial_with(client, out, err) : -1;
 }

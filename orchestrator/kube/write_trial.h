@@ -21,3 +21,6 @@ struct write_trial {
  */
 int write_trial(struct node *node, const struct apiserver *api, const char *address,
 		struct write_trial *out, struct err *err);
+
+/* The same with a client through a node, which is that administrator's afterwards. */
+int write_trial_with(struct kube *client, struct write_trial *out, struct err *err);

@@ -269,6 +269,7 @@ static int check_addresses(const struct start *s, struct err *err)
 				"%s cannot listen on %s (--%s): the node does not have that "
 				"address",
 				s->program, host, flags[i]);
+			err_because(err, CAUSE_MISSING);
 			return err_hint(err,
 					"give the node that address again; or replace it in %s and "
 					"in the certificates",

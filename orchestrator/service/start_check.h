@@ -12,7 +12,8 @@
  * addresses and ports to listen on.  *certificate_end: when the first of its certificates expires,
  * in seconds since 1970; 0: not known.  It is set also on failure.
  *
- * -1: UNSAFE, with the cure as its hint; or as node_run.
+ * -1: UNSAFE, with the cure as its hint, and with CAUSE_MISSING if the host lacks an address;
+ * or as node_run.
  */
 int start_check(const struct service *service, uint64_t deadline, uint64_t *certificate_end,
 		struct err *err);

@@ -60,6 +60,7 @@ examined_drill() {
 
 @test "a drill's report in the store counts for status" {
 	assert_json '.ok and .way == "nodes" and .members == 3' "$SHARED"/store/*.drill.json
+	cluster_works
 	run -0 on_nodes status --max-drill-age 1h
 	run -3 on_nodes status --max-drill-age 1s
 	assert_output --partial 'the last drill'

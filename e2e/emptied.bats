@@ -45,3 +45,38 @@ setup() {
 	run -3 on_node status --from "$WORK/store"
 	assert_line --regexp "^alarm .*lost its data.*last good snapshot is $GOOD"
 }
+
+@test "the deletion of kubeadm's ConfigMaps and of all RBAC objects is no loss of all data" {
+	etcdctl put /registry/daemonsets/kube-system/kube-proxy x
+	etcdctl del --prefix $CONFIGMAPS
+	run -0 --separate-stderr on_node recover --dry-run=client -o json
+	assert_json '.findings[0].kind == "deleted"'
+}
+
+@test "data that was moved aside is found, and the advice saves it" {
+	etcd_stop
+	mv "$NODE/etcd-data" "$NODE/old-etcd"
+	etcd_start
+	run -1 --separate-stderr on_node recover --yes -o json
+	read -r -a words < <(jq -r '.findings[0].advice | match("save left[^&]*").string' <<<"$output")
+	(cd "$WORK" && plugin "${words[@]}" && grep -q kubeadm-config left.db)
+
+	rm -r "$NODE/old-etcd"
+	run -1 on_node recover --yes
+	assert_output --partial "no other database was found in or beside $NODE/etcd-data"
+}
+
+@test "a cluster that was set back stays an alarm after it has passed the snapshot's revision" {
+	cp -a "$NODE/etcd-data" "$WORK/older"
+	for i in 1 2 3; do etcdctl put lost $i; done
+	on_node save --to "$WORK/store"
+	run on_node status --from "$WORK/store"
+	refute_output --partial 'set back'
+	etcd_stop
+	rm -r "$NODE/etcd-data"
+	mv "$WORK/older" "$NODE/etcd-data"
+	etcd_start
+	for i in 1 2 3 4; do etcdctl put later $i; done
+	run -3 on_node status --from "$WORK/store"
+	assert_line --regexp '^alarm +the cluster was set back'
+}

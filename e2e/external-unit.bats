@@ -29,6 +29,7 @@ assert_as_installed() {
 	run -0 --separate-stderr plugin discover -o json
 	assert_json '[.members[] | select(.unit == "etcd.service" and .answers)] | length == 3'
 	assert_json '[.hosts[].roles] == [range(3) | "etcd,apiserver"] and .warnings == []'
+	cluster_works
 	run -0 plugin status
 }
 

@@ -31,10 +31,14 @@ assert_recovered() {
 	assert_nothing_left
 }
 
+# agree_to_recover: a person confirms up to two repairs.
+agree_to_recover() { at_terminal "kind-$CLUSTER"$'\n'"kind-$CLUSTER" recover; }
+
 uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 
 @test "delete --all in kube-system is undone, and is no reason for a restore" {
 	local proxy
+	cluster_works
 	run -0 play 'Type this' 1
 	assert_line --regexp "$ALL_WELL.*nothing was changed"
 
@@ -48,7 +52,9 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 	run -1 plugin recover
 	assert_line --partial 'needs --yes'
 
-	run -0 plugin recover --yes
+	run -3 plugin recover --yes
+	assert_line --regexp '^error: .*deleted on purpose'
+	run -0 agree_to_recover
 	assert_recovered 'undelete --incident configmap/kubeadm-config -n kube-system'
 	assert_equal "$(uid_of daemonset/kube-proxy)" "$proxy"
 }
@@ -62,7 +68,7 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 	defer k delete service new
 	wait_for 30 "the address" put_service new
 
-	run -3 plugin recover --yes
+	run -3 agree_to_recover
 	assert_line --regexp 'not all that was deleted is back'
 	k -n kube-system get configmap/kubeadm-config daemonset/kube-proxy
 }
@@ -160,7 +166,7 @@ has_started_empty() { on_nodes discover | grep ' leader '; }
 @test "the administrator who is locked out gets the rights back" {
 	lock_out_administrator
 	wait_for 30 "the denial" bash -c '! "$KUBECTL" get nodes'
-	run -0 plugin recover --yes
+	run -0 agree_to_recover
 	assert_line --partial 'the administrator is locked out'
 	assert_recovered 'undelete --incident clusterrolebinding/kubeadm:cluster-admins'
 }
@@ -191,7 +197,7 @@ has_started_empty() { on_nodes discover | grep ' leader '; }
 # bats test_tags=long
 @test "a member that was removed comes back" {
 	remove_member "$SECOND_NODE" "$FIRST_NODE"
-	run -0 plugin recover --yes
+	run -0 agree_to_recover
 	assert_recovered "repair node $SECOND_NODE"
 }
 
@@ -202,7 +208,7 @@ has_started_empty() { on_nodes discover | grep ' leader '; }
 	remove_member "$FIRST_NODE" "$SECOND_NODE"
 	empty_member "$FIRST_NODE"
 	wait_for 90 "an empty etcd" etcdctl_on "$FIRST_NODE" endpoint health
-	run -0 plugin recover --yes
+	run -0 agree_to_recover
 	assert_recovered "repair node $FIRST_NODE"
 }
 
@@ -210,7 +216,7 @@ has_started_empty() { on_nodes discover | grep ' leader '; }
 @test "one node is reset and another is damaged: a restore without the first, and its replace" {
 	reset_node "$THIRD_NODE"
 	damage_wal "$SECOND_NODE"
-	run -0 plugin recover --yes
+	run -0 agree_to_recover
 	assert_recovered 'restore --at last' "repair node $THIRD_NODE"
 }
 

@@ -5,6 +5,7 @@ load lib/cluster
 
 setup_file() {
 	need_cluster
+	cluster_works
 	mkdir "$SHARED/store"
 	plugin save --to "$SHARED/store"
 }
@@ -27,7 +28,7 @@ leader_is_etcdctls() {
 @test "a healthy cluster with a fresh snapshot has no alarm" {
 	run -0 --separate-stderr plugin status --from "$SHARED/store" --max-age 1h -o json \
 		--with-pki=false # it is not encrypted, so it has no keys
-	assert_json '.ok and .alarms == [] and .backup.state == "ok" and (.members | length == 3)'
+	assert_json '.ok and .notChecked == [] and .backup.state == "ok" and (.members | length == 3)'
 	assert_json 'all(.members[]; .answers and .quota == 2147483648 and .lag < 100)'
 	refute_stderr
 }

@@ -22,6 +22,9 @@ cluster_settles() {
 	wait_for 120 "etcd's pods in the API" etcd_pods_listed
 }
 
+# cluster_works: after an outage, kubelet restarts the controllers with a delay.
+cluster_works() { wait_for 360 "a cluster without alarms" on_nodes status --profile none; }
+
 # drop_broken_cluster: to be deferred by a test that cannot undo its harm if it fails half-way.
 # The next need_cluster then makes a new cluster.
 drop_broken_cluster() {

@@ -1,5 +1,7 @@
 #include "cluster/database_files.h"
 
+#include "cluster/live_snapshot.h"
+#include "cluster/member_state.h"
 #include "kube/stored_object.h"
 #include "node/scripts.h"
 #include "service/probe.h"
@@ -9,7 +11,8 @@
 
 #include <stdlib.h>
 
-enum { ASK_MS = 10 * 1000, LOOK_MS = 5 * 60 * 1000, FILES_MAX = 32, LIST_MAX = 64 * 1024 };
+enum { ASK_MS = 10 * 1000, LOOK_MS = 5 * 60 * 1000, COPY_MS = 30 * 60 * 1000 };
+enum { FILES_MAX = 32, LIST_MAX = 64 * 1024 };
 
 /* Fills in the rest of *file.  -1: CORRUPT, UNSAFE (it has no kubeadm-config), or as node_run. */
 static int look_at(struct database_file *file, bool needs_kubeadm, struct err *err)
@@ -82,30 +85,93 @@ void database_files_survey(struct discovery *d, bool empty_will_do)
 	fleet_run(d->fleet, survey_member, &survey, NULL, NO_ERR);
 }
 
-/* Reads only the start of the WAL: damage elsewhere shows in etcd's own log. */
-static int examine_silent(struct node *node, void *arg, struct err *err)
+struct examination {
+	struct discovery *d;
+	const char *prefix;
+};
+
+static void note_data(struct host *host, const struct err *why)
 {
-	struct discovery *d = arg;
-	struct host *host = &d->hosts[node->index];
-	const struct member *m = &d->cluster.members[node->index];
+	if (host->data_fault)
+		return;
+	host->data_fault = why->code == ERR_CORRUPT && !host->answers ? "damaged" : NULL;
+	host->data_detail = arena_strdup(host->arena, why->text);
+}
+
+static int examine_wal(struct node *node, void *arg, struct err *err)
+{
+	const struct examination *e = arg;
+	struct host *host = &e->d->hosts[node->index];
+	const struct member *m = &e->d->cluster.members[node->index];
 	struct service_end end;
 	uint64_t member_id;
 
-	if (!host->read || host->answers || host->unfinished_run) /* a run may be moving the data */
+	if (!host->read || host->status.leader || host->unfinished_run) /* a run moves the data */
+		return 0;
+	host->history = member_history_end(node, m, e->prefix, err);
+	if (host->history.is_cut_short)
+		note_data(host, err);
+	else if (host->history.stored && host->history.stored < host->history.applied)
+		host->data_detail = "its WAL ends before the last entry of its database";
+	if (host->answers)
 		return 0;
 	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
 	const struct service etcd = service_etcd(node, m);
-	probe_wal_ids(node, wal, deadline_in(ASK_MS), &member_id, &host->cluster_id, err);
-	if (err->code == ERR_CORRUPT || err->cause == CAUSE_MISSING)
-		host->data_fault = err->code == ERR_CORRUPT ? "damaged" : "missing";
-	else if (service_last_end(&etcd, NULL, deadline_in(ASK_MS), &end) && end.line[0])
+	if (probe_wal_ids(node, wal, deadline_in(ASK_MS), &member_id, &host->cluster_id, err)) {
+		note_data(host, err);
+		if (err->cause == CAUSE_MISSING)
+			host->data_fault = "missing";
+	}
+	if (!host->data_fault && service_last_end(&etcd, NULL, deadline_in(ASK_MS), &end) &&
+	    end.line[0])
 		host->last_words = arena_strdup(host->arena, end.line);
 	return 0;
 }
 
-void cluster_examine_silent(struct discovery *d)
+static int read_meta_pages(struct node *node, void *copy, struct err *err)
 {
-	fleet_run(d->fleet, examine_silent, d, NULL, NO_ERR);
+	return database_copy_begin(node, copy, deadline_in(ASK_MS), err);
+}
+
+/* -1: CORRUPT only if the file is damaged, and not if etcd has written to it meanwhile. */
+static int check_database(const struct discovery *d, size_t member, uint64_t size_max,
+			  struct err *err)
+{
+	scoped(mem) char *path =
+		mem_printf("%s/member/snap/db", d->cluster.members[member].data_dir);
+	struct member_snapshot stream = { .deadline = deadline_in(COPY_MS),
+					  .allow_degraded = true,
+					  .file = path };
+	struct database_copy before = { .path = path }, after = before;
+	scoped(live_database) struct live_database copy = LIVE_DATABASE_INIT;
+
+	if (fleet_run_on(d->fleet, member, read_meta_pages, &before, err))
+		return -1;
+	if (before.size > size_max)
+		return err_set(err, ERR_USAGE, "its database has %s, which only recover reads",
+			       SIZE_TEXT(before.size));
+	if (!live_database_of(d, member, &stream, &copy, err))
+		return 0;
+	if (fleet_run_on(d->fleet, member, read_meta_pages, &after, NO_ERR) ||
+	    after.txid != before.txid)
+		return err_set(err, ERR_ETCD,
+			       "its database did not stay the same while it was read");
+	return -1;
+}
+
+void cluster_examine_silent(struct discovery *d, uint64_t size_max)
+{
+	fleet_run(d->fleet, examine_wal, &(struct examination){ d, discover_key_prefix(d) }, NULL,
+		  NO_ERR);
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		struct host *host = &d->hosts[i];
+		struct err why = ERR_INIT;
+		if (member_state(host) != MEMBER_STOPPED || host->unfinished_run)
+			continue;
+		if (check_database(d, i, size_max, &why))
+			note_data(host, &why);
+		host->data_is_sound = !host->data_detail;
+	}
 }
 
 void database_files_distrust(struct discovery *d, size_t host)
@@ -135,8 +201,8 @@ static int find_files(struct node *node, void *arg, struct err *err)
 						      (size_t)(end - at)) };
 		struct err why = ERR_INIT;
 		/* of a member that answers, the status tells the revision */
-		const bool skips_live =
-			found->file_fault || (survey->empty_will_do && found->answers);
+		const bool skips_live = found->file_fault || found->data_fault ||
+					(survey->empty_will_do && found->answers);
 		if (!path_is_plain(file.path) || (skips_live && text_same(file.path, live)))
 			continue;
 		if (look_at(&file, m->by_kubeadm && !survey->empty_will_do, &why))
@@ -160,6 +226,25 @@ uint64_t database_files_highest_revision(const struct discovery *d)
 			if (survey.files[i][k].revision > highest)
 				highest = survey.files[i][k].revision;
 	return highest;
+}
+
+void database_files_find_aside(const struct discovery *d,
+			       struct database_file out[CLUSTER_MEMBERS_MAX],
+			       struct err errs[CLUSTER_MEMBERS_MAX])
+{
+	struct survey survey = { .d = d };
+
+	fleet_each(d->fleet, find_files, &survey, NULL, errs, NULL, NULL);
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		out[i] = (struct database_file){ .path = NULL };
+		for (const struct database_file *f = survey.files[i];
+		     f < survey.files[i] + FILES_MAX && f->path; f++) {
+			scoped(mem) char *live =
+				mem_printf("%s/member/snap/db", d->cluster.members[i].data_dir);
+			if (!text_same(f->path, live) && f->written_at > out[i].written_at)
+				out[i] = *f;
+		}
+	}
 }
 
 size_t database_files_print(const struct discovery *d, const char *nodes)

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "cluster/known_cluster.h"
+#include "cluster/member_history.h"
 #include "cluster/without.h"
 #include "etcd/cluster.h"
 #include "etcd/etcd_api.h"
@@ -32,6 +33,14 @@ struct discover_settings {
 	bool direct;
 	uint64_t timeout_ms;   /* 0: none */
 	bool warns_of_restore; /* if a node is down, the hint says that a restore may be wrong */
+};
+
+/* How a member's data compares with that of the others, see member_hashes.h. */
+enum hash_verdict {
+	HASH_UNKNOWN,
+	HASH_AGREES,   /* with all that were compared, or with a majority of the voters */
+	HASH_OUTVOTED, /* a majority of the voters has other data */
+	HASH_DISPUTED, /* members differ, and no majority decides */
 };
 
 /*
@@ -75,8 +84,16 @@ struct host {
 	const char *file_fault;    /* why its database file is of no use; NULL: none is known */
 	const char *listed_voters; /* for cluster_has_quorum(); NULL: no list */
 	/* of a member that does not answer, see cluster_examine_silent() */
-	const char *data_fault; /* "damaged" or "missing"; NULL: no fault was found */
-	const char *last_words; /* the fatal line of an etcd that has ended; NULL: none */
+	const char *data_fault;  /* "damaged" or "missing"; NULL: no fault was found */
+	const char *last_words;  /* the fatal line of an etcd that has ended; NULL: none */
+	const char *data_detail; /* where the damage is, or why the data was not checked; or NULL */
+	/* all pages of its database, and its WAL from there on, were read */
+	bool data_is_sound;
+	struct history_end history; /* also of a member without a leader */
+	/* of a member that serves, see cluster_compare_members() */
+	enum hash_verdict hash_verdict;
+	struct etcd_hash hash;  /* its `revision` is the one that was hashed */
+	const char *hash_fault; /* why it was not compared; NULL: it was, or nobody has tried */
 };
 
 /* What a caller of discover() needs.  A host that may fail has a state, and not an error. */

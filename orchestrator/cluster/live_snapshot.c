@@ -50,3 +50,22 @@ int live_snapshot_of(const struct discovery *d, size_t chosen, struct member_sna
 	out->stored_size = memory.size;
 	return snapshot_from_memory(&memory, out, err);
 }
+
+int live_database_of(const struct discovery *d, size_t member, struct member_snapshot *stream,
+		     struct live_database *out, struct err *err)
+{
+	const struct snapshot_file *file = &out->snapshot.file;
+	struct etcd_db_info info;
+
+	if (live_snapshot_of(d, member, stream, true, &out->snapshot, err) ||
+	    bolt_map_open(file->fd, file->db_size, &out->map, err))
+		return -1;
+	return etcd_db_read(&out->map, &out->db, &info, err);
+}
+
+void live_database_scoped(struct live_database *database)
+{
+	etcd_db_release(&database->db);
+	bolt_map_release(&database->map);
+	snapshot_release(&database->snapshot);
+}

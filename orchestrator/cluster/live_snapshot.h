@@ -5,6 +5,7 @@
 
 #include "cluster/discover.h"
 #include "cluster/member_snapshot.h"
+#include "db/etcd_db.h"
 #include "store/open_snapshot.h"
 
 /*
@@ -15,3 +16,19 @@
  */
 int live_snapshot_of(const struct discovery *d, size_t member, struct member_snapshot *stream,
 		     bool quiet, struct snapshot *out, struct err *err);
+
+/* Such a snapshot, whose pages have all been checked.  It must not move. */
+struct live_database {
+	struct snapshot snapshot;
+	struct bolt_map map;
+	struct etcd_db db;
+};
+#define LIVE_DATABASE_INIT             \
+	{                              \
+		.snapshot.file.fd = -1 \
+	}
+
+/* As live_snapshot_of(), quietly, and then as etcd_db_read().  Always release *out. */
+int live_database_of(const struct discovery *d, size_t member, struct member_snapshot *stream,
+		     struct live_database *out, struct err *err);
+void live_database_scoped(struct live_database *database);

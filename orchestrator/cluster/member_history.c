@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "snapshot/database_copy.h"
 #include "steps/paths.h"
+#include "wal/lease_clock.h"
 #include "wal/reader.h"
 
 /*
@@ -27,41 +28,75 @@ static struct wal_reader *open_at(struct node *node, const struct member *member
 	return reader;
 }
 
-/* The WAL's mark of what is committed lags, so what the database has applied counts, too. */
-static int read_last(struct wal_reader *reader, const struct bolt_info *applied,
-		     struct wal_mark *last, struct err *err)
+static void note_stored(struct history_end *end, const struct wal_entry *entry)
 {
+	end->stored = entry->index;
+	end->term = entry->term > end->term ? entry->term : end->term;
+}
+
+/* The WAL's mark of what is committed lags, so what the database has applied counts, too. */
+static int read_last(struct wal_reader *reader, const struct bolt_info *applied, const char *prefix,
+		     struct history_end *end, struct err *err)
+{
+	struct lease_clock clock = { .prefix = prefix };
 	struct wal_entry entry;
 	int got = 0;
 
 	for (int pass = 0; pass < 2 && !got; pass++) {
 		if (pass)
 			wal_reader_commit(reader, applied->consistent_index, applied->term);
-		while ((got = reader->source.next(&reader->source, &entry, err)) == 1)
+		while ((got = reader->source.next(&reader->source, &entry, err)) == 1) {
+			lease_clock_read(&clock, &entry);
+			note_stored(end, &entry);
 			if (entry.len)
-				*last = wal_mark_of(&entry);
+				end->last = wal_mark_of(&entry);
+		}
 	}
+	if (!got && wal_reader_pending(reader, wal_reader_last_pending(reader), &entry))
+		note_stored(end, &entry);
+	end->renewed_at = clock.now_ms / 1000;
 	return got;
 }
 
-struct history_end member_history_end(struct node *node, const struct member *member)
+struct history_end member_history_end(struct node *node, const struct member *member,
+				      const char *prefix, struct err *err)
 {
 	scoped(mem) char *path = mem_printf("%s/member/snap/db", member->data_dir);
 	struct database_file file = { .node = node, .path = path };
-	struct err err = ERR_INIT;
 	struct bolt_info info;
 
-	if (database_file_info(&file, &info, &err))
+	if (database_file_info(&file, &info, NO_ERR))
 		info = (struct bolt_info){ .revision = 0 };
-	struct history_end end = { .revision = info.revision, .written_at = file.written_at };
+	struct history_end end = { .revision = info.revision,
+				   .written_at = file.written_at,
+				   .applied = info.consistent_index,
+				   .term = info.term };
 	scoped(reader) struct wal_reader *reader =
-		open_at(node, member,
-			info.consistent_index > LEAD ? info.consistent_index - LEAD : 0, &err);
-	if (!reader || read_last(reader, &info, &end.last, &err)) {
-		log_at(1, "%s: %s", node->name, err.text);
+		open_at(node, member, end.applied > LEAD ? end.applied - LEAD : 0, err);
+	if (!reader || read_last(reader, &info, prefix, &end, err)) {
+		log_at(1, "%s: %s", node->name, err->text);
 		end.is_cut_short = true;
 	}
 	return end;
+}
+
+enum history_relation member_history_passes(struct node *node, const struct member *member,
+					    const char *prefix, uint64_t index, uint64_t term,
+					    uint64_t time)
+{
+	scoped(reader) struct wal_reader *reader =
+		open_at(node, member, index > LEAD ? index - LEAD : 0, NO_ERR);
+	struct lease_clock clock = { .prefix = prefix };
+	struct wal_entry entry;
+	enum history_relation found = HISTORY_UNKNOWN;
+
+	while (reader && reader->source.next(&reader->source, &entry, NO_ERR) == 1 &&
+	       entry.index <= index) {
+		lease_clock_read(&clock, &entry);
+		found = entry.term > term || clock.now_ms / 1000 > time ? HISTORY_PARTED
+									: HISTORY_CONTAINED;
+	}
+	return found;
 }
 
 enum history_relation member_history_find(struct node *node, const struct member *member,

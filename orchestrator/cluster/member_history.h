@@ -15,6 +15,11 @@ struct history_end {
 	bool is_cut_short;    /* the WAL cannot be read to its end, so there may be later entries */
 	uint64_t revision;    /* of the database */
 	uint64_t written_at;  /* of the database; unix seconds */
+	uint64_t applied;     /* the index of the last entry in the database */
+	uint64_t stored;      /* that of the last entry in the WAL, committed or not */
+	uint64_t term;        /* of the later of these two entries */
+	/* the time of the WAL's last entries, by their Leases; unix seconds */
+	uint64_t renewed_at;
 };
 
 enum history_relation {
@@ -23,8 +28,20 @@ enum history_relation {
 	HISTORY_PARTED,    /* the other member has a different entry there, or none yet */
 };
 
-/* Reads a few pages of the member's database, and its WAL from there on.  etcd need not run. */
-struct history_end member_history_end(struct node *node, const struct member *member);
+/*
+ * Reads a few pages of the member's database, and its WAL from there on.  etcd need not run.
+ * `prefix` is that of Kubernetes' keys.  If the WAL is cut short, *err says why.
+ */
+struct history_end member_history_end(struct node *node, const struct member *member,
+				      const char *prefix, struct err *err);
+
+/*
+ * Whether the member's WAL is the one whose entry `index` had been applied at a time (unix seconds)
+ * when the term was `term`.  After a cluster was set back, that entry is written again, and later.
+ */
+enum history_relation member_history_passes(struct node *node, const struct member *member,
+					    const char *prefix, uint64_t index, uint64_t term,
+					    uint64_t time);
 
 /* Looks for the last entry of `end` in the WAL of another member, which should be the leader. */
 enum history_relation member_history_find(struct node *node, const struct member *member,

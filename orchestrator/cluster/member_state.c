@@ -58,7 +58,7 @@ enum member_state member_state(const struct host *host)
 		return MEMBER_JOINING;
 	if (host->emptied)
 		return MEMBER_EMPTIED;
-	if (host->status.error_flags & ETCD_CORRUPT)
+	if ((host->status.error_flags & ETCD_CORRUPT) || host->hash_verdict == HASH_OUTVOTED)
 		return MEMBER_CORRUPT;
 	return host->status.leader ? MEMBER_SERVES : MEMBER_LEADERLESS;
 }
@@ -76,8 +76,7 @@ static bool omits(const struct discovery *d, size_t lister, size_t host)
 	return voters && !cluster_is_voter(voters, &d->cluster.members[host]);
 }
 
-/* Whether members have a quorum, and none of them counts the member of that host. */
-static bool is_removed(const struct discovery *d, size_t host)
+bool cluster_omits_member(const struct discovery *d, size_t host)
 {
 	const struct host *own = &d->hosts[host];
 	bool has_list = false;
@@ -86,7 +85,7 @@ static bool is_removed(const struct discovery *d, size_t host)
 		if (!member_serves(&d->hosts[i]) || !d->hosts[i].listed_voters)
 			continue;
 		if (!omits(d, i, host) &&
-		    (!own->answers || own->cluster_id == d->hosts[i].cluster_id))
+		    (!own->answers || own->emptied || own->cluster_id == d->hosts[i].cluster_id))
 			return false;
 		has_list = true;
 	}
@@ -99,13 +98,13 @@ enum member_state cluster_member_state(const struct discovery *d, size_t host)
 		host < d->cluster.count ? member_state(&d->hosts[host]) : MEMBER_NONE;
 	const bool is_apart = state == MEMBER_STOPPED || state == MEMBER_LEADERLESS;
 
-	return is_apart && is_removed(d, host) ? MEMBER_REMOVED : state;
+	return is_apart && cluster_omits_member(d, host) ? MEMBER_REMOVED : state;
 }
 
 const char *cluster_member_evidence(const struct discovery *d, size_t index)
 {
 	static const char *const texts[MEMBER_JOINING + 1] = {
-		[MEMBER_LEADERLESS] = "etcd has its data, but no leader",
+		[MEMBER_LEADERLESS] = "etcd runs, but has no leader",
 		[MEMBER_CORRUPT] = "etcd has raised the alarm CORRUPT",
 		[MEMBER_EMPTIED] = "etcd has lost its data, and started empty",
 		[MEMBER_REMOVED] = "the members that have the quorum do not list it",
@@ -116,20 +115,33 @@ const char *cluster_member_evidence(const struct discovery *d, size_t index)
 	const char *text = texts[cluster_member_state(d, index)];
 
 	if (host->data_fault)
-		return arena_printf(d->arena, "etcd's data is %s", host->data_fault);
+		return arena_printf(d->arena, "etcd's data is %s%s%s", host->data_fault,
+				    host->data_detail ? ": " : "",
+				    host->data_detail ? host->data_detail : "");
+	if (host->hash_verdict == HASH_OUTVOTED || host->hash_verdict == HASH_DISPUTED)
+		return arena_printf(d->arena, "its HashKV at revision %llu is %08x%s",
+				    (unsigned long long)host->hash.revision, host->hash.hash,
+				    host->hash_verdict == HASH_OUTVOTED
+					    ? ", and the majority has another"
+					    : "");
 	if (!text && host->last_words)
 		return arena_printf(d->arena, "etcd has ended: %s", host->last_words);
 	return text || !host->why_no_answer[0] ? text : host->why_no_answer;
 }
 
-static bool is_only_voter(const struct host *found)
+size_t member_count_voters(const struct host *host)
 {
-	return found->listed_voters && !strchr(found->listed_voters, ' ');
+	size_t count = 0;
+
+	for (const char *at = host->listed_voters; at && *at; at = strchr(at + 1, ' '))
+		count++;
+	return count;
 }
 
 bool member_is_stray(const struct discovery *d, size_t host)
 {
-	return d->hosts[host].emptied && is_only_voter(&d->hosts[host]) && d->cluster.count > 1;
+	return d->hosts[host].emptied && member_count_voters(&d->hosts[host]) == 1 &&
+	       d->cluster.count > 1;
 }
 
 const char *cluster_find_stray(const struct discovery *d)

@@ -11,8 +11,8 @@ enum member_state {
 	MEMBER_NONE,        /* the host has only an API server */
 	MEMBER_SERVES,      /* it has the cluster's data, and a leader */
 	MEMBER_LEADERLESS,  /* it has the data, but no leader */
-	MEMBER_STOPPED,     /* etcd does not answer on a node that does; its data looks intact */
-	MEMBER_CORRUPT,     /* it runs, and etcd has raised the alarm CORRUPT for it */
+	MEMBER_STOPPED,     /* etcd does not answer on a node that does; no damage was found */
+	MEMBER_CORRUPT,     /* it runs, but with the alarm CORRUPT or an outvoted hash */
 	MEMBER_DAMAGED,     /* etcd cannot start on its data */
 	MEMBER_EMPTIED,     /* its data is missing, or it has started empty */
 	MEMBER_REMOVED,     /* the members that have the quorum do not count it as one of them */
@@ -28,7 +28,13 @@ enum member_state member_state(const struct host *host);
 /* The state in view of the other members, too: this may be MEMBER_REMOVED. */
 enum member_state cluster_member_state(const struct discovery *d, size_t host);
 
-/* The evidence for that state, as a sentence that `d` owns; NULL if the member serves. */
+/* Whether members have a quorum, and none of them counts the member of that host. */
+bool cluster_omits_member(const struct discovery *d, size_t host);
+
+/* How many voters the member has in its list; 0: it has sent none. */
+size_t member_count_voters(const struct host *host);
+
+/* The evidence for the state, as a sentence that `d` owns; NULL if the member serves. */
 const char *cluster_member_evidence(const struct discovery *d, size_t host);
 
 /* Whether the line with which etcd has ended says that its WAL or its database is damaged. */

@@ -28,11 +28,12 @@ struct recover {
 	const char *gone[WITHOUT_MAX],
 		*successors[WITHOUT_MAX]; /* pairs; a successor may be NULL */
 	size_t gone_count;
-	struct tree *tried;    /* a map with a key for each remedy that has run */
-	struct tree *repairs;  /* a list of their commands */
-	const char *cluster;   /* its name; NULL: no look has succeeded */
-	struct tree *findings; /* of the last look, for the document */
+	struct tree *tried;                /* a map with a key for each remedy that has run */
+	struct tree *repairs;              /* a list of their commands */
+	const char *cluster;               /* its name; NULL: no look has succeeded */
+	struct tree *findings, *unchecked; /* of the last look, for the document */
 	bool lacks_objects; /* an undelete has not brought back all, which no later look can see */
+	const char *checks; /* what the last look has found to work; NULL: not everything */
 	uint64_t waits_until; /* now_ms(); 0: nothing is waited for */
 };
 
@@ -124,6 +125,7 @@ static int look_at_cluster(struct recover *r, struct without_settings *without,
 		f->command = options_hand_on_text(r->opts, f->remedy, r->arena);
 	r->cluster = arena_strdup(r->arena, look->found.cluster.name);
 	r->findings = findings_tree(r->arena, found);
+	r->unchecked = unchecked_tree(r->arena, &look->status);
 	return 0;
 }
 
@@ -145,6 +147,18 @@ static void show_findings(const struct diagnosis *found)
 	}
 	if (found->count)
 		print_notice("%s", "");
+}
+
+/* Whatever else `status` would say.  The alarms of the members only repeat a finding. */
+static void show_the_rest(const struct status *s)
+{
+	for (size_t i = 0; i < s->unchecked.count; i++)
+		print_plan_line("not checked", "%s", s->unchecked.items[i]);
+	for (size_t i = 0; i < s->advice_count; i++)
+		print_plan_line("note", "%s", s->advice[i]);
+	for (size_t i = 0; i < s->alarm_count && i < STATUS_ALARMS_MAX; i++)
+		if (!s->diagnosis.count || (i >= s->member_alarms && i < s->own_alarms))
+			print_warning("%s", s->alarms[i]);
 }
 
 /* The remedy without its --nodes, which may differ from one look to the next. */
@@ -181,14 +195,17 @@ static bool waits(struct recover *r, const struct diagnosis *found)
 
 	while (f < found->findings + found->count && !f->may_pass)
 		f++;
-	if (f == found->findings + found->count || options_is_dry_run(r->opts))
+	const char *problem = f < found->findings + found->count ? f->problem : NULL;
+	if (!found->count && r->unchecked->first)
+		problem = "not everything could be checked";
+	if (!problem || options_is_dry_run(r->opts))
 		return false;
 	if (!r->waits_until) {
 		const uint64_t patience =
 			r->repairs->first ? PATIENCE_AFTER_REPAIR_MS : PATIENCE_MS;
 		const uint64_t limit = r->opts->timeout_ms;
 		r->waits_until = deadline_in(limit && limit < patience ? limit : patience);
-		progress_line(&progress, "%s; waiting whether that passes", f->problem);
+		progress_line(&progress, "%s; waiting whether that passes", problem);
 	}
 	return now_ms() < r->waits_until;
 }
@@ -202,13 +219,12 @@ static int print_document(const struct recover *r, bool works, struct err *err)
 	tree_set_bool(r->arena, top, "ok", works);
 	tree_set(r->arena, top, "repairs", r->repairs);
 	tree_set(r->arena, top, "findings", r->findings);
+	tree_set(r->arena, top, "notChecked", r->unchecked);
 	return print_tree(top, r->opts->print.output, err);
 }
 
-static int say_it_works(const struct recover *r, const struct status *s, struct err *err)
+static int check_it_works(struct recover *r, const struct status *s, struct err *err)
 {
-	const size_t count = tree_count(r->repairs);
-
 	if (!status_has_ready_apiserver(s)) {
 		err_set(err, ERR_ALARM, "etcd serves, but none of these hosts has an API server");
 		return err_hint(err, "add the control planes to --nodes");
@@ -220,17 +236,25 @@ static int say_it_works(const struct recover *r, const struct status *s, struct 
 				"undelete has said above what is missing; kubectl etcd-backup "
 				"diff SNAPSHOT --live shows what differs from an older snapshot");
 	}
-	if (s->unchecked)
-		print_warning("%s", s->unchecked);
+	if (s->unchecked.count) {
+		err_set(err, ERR_ALARM,
+			"no fault was found, but it is not known whether the cluster works");
+		return err_hint(err, "the lines above say what was not checked, and why");
+	}
+	r->checks = arena_strdup(r->arena, status_describe_checks(s));
+	return 0;
+}
+
+static void say_it_works(const struct recover *r)
+{
+	const size_t count = tree_count(r->repairs);
 
 	(output_is_document(r->opts->print.output) ? print_notice : print_line)(
-		"The cluster works: etcd serves, every API server is ready, and %s.",
+		"The cluster works, and %s: %s.",
 		count ? arena_printf(r->arena, "%zu repair%s made", count,
 				     count == 1 ? " was" : "s were")
-		      : "nothing was changed");
-	for (size_t i = 0; i < s->alarm_count && i < STATUS_ALARMS_MAX; i++)
-		print_warning("%s", s->alarms[i]);
-	return 0;
+		      : "nothing was changed",
+		r->checks);
 }
 
 /* Exit status 3 says that etcd serves, and 1 that it does not. */
@@ -243,7 +267,7 @@ static int give_up(const struct recover *r, const struct diagnosis *found, struc
 	const enum err_code code = found->has_quorum ? ERR_ALARM : ERR_UNSAFE;
 	if (!f->command) {
 		err_set(err, code, "%s; recover leaves that to you", f->problem);
-		return err_hint(err, "%s", f->advice);
+		return finding_hint(f, err);
 	}
 	if (was_tried(r, f)) {
 		err_set(err, code, "%s, although %s has run; it is not tried twice", f->problem,
@@ -286,11 +310,13 @@ static int find_repair(struct recover *r, struct repair *out, struct err *err)
 		if (!next && waits(r, &s->diagnosis))
 			continue;
 		show_findings(&s->diagnosis);
+		if (!next)
+			show_the_rest(s);
 		if (next)
 			keep_repair(r, next, out);
 		return next                 ? 0
 		       : s->diagnosis.count ? give_up(r, &s->diagnosis, err)
-					    : say_it_works(r, s, err);
+					    : check_it_works(r, s, err);
 	}
 }
 
@@ -413,6 +439,8 @@ static int cmd_recover(const struct options *opts, struct err *err)
 	status = status < 0 ? err_status(err->code) : status;
 	if (!status && r.repairs->first)
 		status = operation_await_archive(r.access, r.access->store.from, r.nodes, err);
+	if (!status && r.checks)
+		say_it_works(&r);
 	if (r.cluster && output_is_document(opts->print.output) &&
 	    print_document(&r, !status && !r.findings->first, &unprinted) && !status &&
 	    !r.repairs->first) {
@@ -426,7 +454,7 @@ static int cmd_recover(const struct options *opts, struct err *err)
 
 static const struct flag recover_flags[] = {
 	{ GROUP_ACTION, "yes", 'y', FLAG_BOOL, OPTION(run.yes), NULL,
-	  "Do not ask, and make only the repairs that lose nothing" },
+	  "Do not ask, and make only the repairs that are proved to be safe" },
 	{ GROUP_ACTION, "dry-run", 0, FLAG_DRY_RUN, OPTION(dry_run), "none|client|server",
 	  "Only show what is wrong; server also makes the checks of the first repair" },
 	{ GROUP_ACTION, "without", 0, FLAG_TEXTS, OPTION(without.names), "MEMBER,...",

@@ -28,6 +28,8 @@ static const char *why_unfit(struct arena *arena, const struct host *host)
 		[MEMBER_JOINING] = "is still a learner",
 	};
 
+	if (host->hash_verdict == HASH_OUTVOTED)
+		return "has other data than the majority";
 	if (member_runs(host))
 		return texts[member_state(host)];
 	return arena_printf(arena, "does not answer%s%.150s", host->why_no_answer[0] ? ": " : "",
@@ -216,6 +218,32 @@ static int check_quorum(const struct replace_facts *f, const struct replace_choi
 	return err_hint(err, "if more of them work, name all in --nodes.  Else, " HINT_RECOVER);
 }
 
+/* The new member gets the leader's data, so a wrong copy must not be there to spread. */
+static int check_peers_agree(const struct replace_facts *f, struct err *err)
+{
+	const struct discovery *d = f->others;
+
+	for (const struct host *h = d->hosts; h < d->hosts + d->cluster.count; h++) {
+		if (h->hash_verdict == HASH_DISPUTED) {
+			err_set(err, ERR_UNSAFE,
+				"the members have different data, and no majority shows which is "
+				"right");
+			return err_hint(err,
+					"to see the keys that differ: kubectl etcd-backup recover");
+		}
+		if (h->hash_verdict == HASH_OUTVOTED && (f->found.hash_verdict != HASH_OUTVOTED ||
+							 h->status.leader == h->status.member_id)) {
+			err_set(err, ERR_UNSAFE,
+				"%s has other data than the majority, and could pass it on",
+				h->node.name);
+			return err_hint(err,
+					"begin with that one: kubectl etcd-backup repair node %s",
+					h->node.name);
+		}
+	}
+	return 0;
+}
+
 static bool is_healthy(const struct replace_facts *f, const struct replace_choice *c)
 {
 	return works(&f->found) && are_together(&f->found, &f->others->hosts[c->first_peer]) &&
@@ -224,8 +252,14 @@ static bool is_healthy(const struct replace_facts *f, const struct replace_choic
 
 int replace_choose_old(const struct replace_facts *f, struct replace_choice *c, struct err *err)
 {
+	if (check_peers_agree(f, err))
+		return -1;
 	if (is_healthy(f, c)) {
-		err_set(err, ERR_UNSAFE, "the member on %s is healthy: it votes, and has a leader",
+		err_set(err, ERR_UNSAFE,
+			f->found.hash_fault
+				? "the member on %s votes and has a leader, and its data could not "
+				  "be compared"
+				: "the member on %s is healthy: it votes, and has the others' data",
 			f->node);
 		return err_hint(err, "kubectl etcd-backup status shows what else may be wrong");
 	}

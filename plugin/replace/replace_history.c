@@ -8,8 +8,8 @@ static int read_own_end(struct node *node, void *arg, struct err *err)
 {
 	struct replace *r = arg;
 
-	(void)err;
-	r->own_end = member_history_end(node, &r->own.cluster.members[0]);
+	r->own_end = member_history_end(node, &r->own.cluster.members[0],
+					discover_key_prefix(&r->others), err);
 	return 0;
 }
 

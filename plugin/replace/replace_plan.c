@@ -6,6 +6,7 @@
 #include "plugin/replace/replace.h"
 
 #include "cluster/cluster_uid.h"
+#include "cluster/member_hashes.h"
 #include "cluster/member_state.h"
 #include "etcd/membership.h"
 #include "kube/kube_api.h"
@@ -149,7 +150,6 @@ static int discover_own(const struct replace_settings *settings, struct replace 
 	r->data_member = found->status.member_id;
 	if (!member_runs(found) && fleet_run_on(r->own.fleet, 0, read_data_cluster, r, err))
 		return -1;
-	r->facts.found = *found;
 	r->facts.member = r->own.cluster.members[0];
 	return 0;
 }
@@ -372,6 +372,9 @@ static bool may_be_electing(const struct replace_facts *f)
 static int choose(const struct replace_settings *settings, struct replace *r, struct err *err)
 {
 	for (int look = 1;; look++) {
+		cluster_compare_members(&r->others, r->facts.blank.name ? NULL : &r->own);
+		if (!r->facts.blank.name)
+			r->facts.found = r->own.hosts[0];
 		if (!replace_choose_peers(&r->facts, settings->ignores_history, &r->choice, err) &&
 		    !fleet_run(r->others.fleet, ask_peer, r, r->choice.is_peer, err) &&
 		    !replace_choose_old(&r->facts, &r->choice, err))
@@ -384,7 +387,6 @@ static int choose(const struct replace_settings *settings, struct replace *r, st
 			return -1;
 		discover_refresh(&r->others);
 		discover_refresh(&r->own);
-		r->facts.found = r->own.hosts[0];
 	}
 }
 
@@ -456,6 +458,12 @@ void replace_show(const struct replace *r)
 			"restore --without.  But if an old snapshot was restored on the others "
 			"by mistake, this is the newer data",
 			r->facts.node, (unsigned long long)r->data_cluster);
+	for (const struct host *h = r->others.hosts; h < r->others.hosts + r->others.cluster.count;
+	     h++)
+		if (h->hash_fault)
+			print_plan_line("WARNING",
+					"the data of %s was not compared with the others': %s",
+					h->node.name, h->hash_fault);
 	if (r->donor)
 		show_blank_host(r);
 	else

@@ -12,6 +12,11 @@ enum {
 	IS_VACANT = STATE(BLANK) | STATE(GONE),
 };
 
+/*
+ * The time of a WAL's end is that of the last Lease in it, and kubelet renews its own this often.
+ */
+enum { LEASE_PERIOD_S = 10 };
+
 struct rules {
 	const struct facts *facts;
 	struct arena *arena;
@@ -69,7 +74,7 @@ static void add_evidence(struct rules *r, struct finding *f, const struct host_f
 
 	while (f->evidence[at])
 		at++;
-	if (text && at < CLUSTER_MEMBERS_MAX)
+	if (text && at < EVIDENCE_MAX)
 		f->evidence[at] = host ? TEXT(r, "%s: %s", host->name, text) : text;
 }
 
@@ -85,7 +90,10 @@ static struct finding *add_with_members(struct rules *r, enum finding_kind kind,
 	return f;
 }
 
-/* `nodes`: the value of --nodes; NULL: all hosts, if the command needs to be told them. */
+/*
+ * The remedy has a risk until its rule calls prove_safe(). `nodes`: the value of --nodes; NULL: all
+ * hosts, if the command needs to be told them.
+ */
 static void offer(struct rules *r, struct finding *f, const char *const words[], const char *nodes,
 		  const char *cost)
 {
@@ -98,6 +106,52 @@ static void offer(struct rules *r, struct finding *f, const char *const words[],
 		f->remedy[count] = nodes ? nodes : r->out->nodes;
 	}
 	f->cost = cost;
+	f->risk = "nothing proves that this repair loses nothing";
+}
+
+/* `proof`: a sentence on why the remedy loses nothing, and undoes nobody's decision. */
+static void prove_safe(struct rules *r, struct finding *f, const char *proof)
+{
+	f->cost = TEXT(r, "%s  %s", f->cost, proof);
+	f->risk = NULL;
+}
+
+/* For what we do not repair.  It may be over in a moment. */
+static struct finding *add_fault(struct rules *r, enum finding_kind kind,
+				 const struct host_facts *host, const struct fault *fault)
+{
+	struct finding *f =
+		add(r, kind, host,
+		    host ? TEXT(r, "on %s, %s", host->name, fault->problem) : fault->problem);
+
+	add_evidence(r, f, host, fault->evidence);
+	f->advice = fault->advice;
+	f->may_pass = true;
+	return f;
+}
+
+static bool has_bad_files(const struct host_facts *host)
+{
+	return host->files.wrong || host->files.expired;
+}
+
+/* The lowest layer with a fault; LAYERS: none.  A clock that is off counts only as a cause. */
+static enum host_layer failed_layer(const struct host_facts *host)
+{
+	enum host_layer layer = LAYER_DISK;
+
+	while (layer < LAYERS && (layer == LAYER_CLOCK || !host->layers[layer].problem))
+		layer++;
+	if (layer > LAYER_CLOCK && host->layers[LAYER_CLOCK].problem &&
+	    (layer < LAYERS || host->files.expired))
+		return LAYER_CLOCK;
+	return layer;
+}
+
+/* Whether what else fails on the host may be the effect of a finding about the host itself. */
+static bool is_explained(const struct host_facts *host)
+{
+	return has_bad_files(host) || failed_layer(host) < LAYERS;
 }
 
 /* --- the rules.  Each returns true if nothing more can be told until its finding is gone. */
@@ -129,7 +183,9 @@ static bool find_run(struct rules *r)
 						 : "data that a quorum serves",
 			       run->name);
 	else if (!run->is_dead)
-		f->risk = "it was begun on another machine, and may still be going on there";
+		f->risk = "this machine has no journal of it, so it may still be going on";
+	else
+		prove_safe(r, f, "It was confirmed on this machine, and its process has ended.");
 	return true;
 }
 
@@ -168,11 +224,32 @@ static bool find_split(struct rules *r)
 	return true;
 }
 
+/* Files and certificates cannot be repaired on a full disk, or judged by a wrong clock. */
+static bool find_disks_and_clocks(struct rules *r)
+{
+	bool stops = false;
+
+	EACH_HOST(h, r) {
+		const enum host_layer layer = failed_layer(h);
+		if (layer > LAYER_CLOCK)
+			continue;
+		struct finding *f = add_fault(r, FINDING_HOST, h, &h->layers[layer]);
+		f->may_pass = false;
+		/* It may be the local clock that is wrong, and then the cause lies further up. */
+		for (size_t up = LAYER_CLOCK + 1; layer == LAYER_CLOCK && up < LAYERS; up++) {
+			add_evidence(r, f, h, h->layers[up].problem);
+			add_evidence(r, f, h, h->layers[up].evidence);
+		}
+		stops |= has_bad_files(h);
+	}
+	return stops;
+}
+
 /* Without its files a member cannot even be asked. */
 static bool find_files(struct rules *r)
 {
 	struct finding *f = NULL;
-	const char *source = NULL;
+	const char *source = NULL, *risk = NULL;
 
 	EACH_HOST(h, r) {
 		if (!h->files.wrong)
@@ -182,26 +259,34 @@ static bool find_files(struct rules *r)
 			    "files of the control plane are missing or wrong");
 		add_evidence(r, f, h, h->files.wrong);
 		source = source ? source : h->files.source;
+		risk = risk ? risk : h->files.risk;
+		f->advice = f->advice ? f->advice : h->files.advice;
 	}
-	if (source)
-		offer(r, f, WORDS("repair", "files"), NULL,
-		      TEXT(r,
-			   "The files come back from %s, and what is there is kept beside them.  "
-			   "The pods that use them restart, which may interrupt the API.  No data "
-			   "is "
-			   "touched.",
-			   source));
-	else if (f)
-		f->advice = r->facts->store ? "repair files has no source for them: put them "
-					      "back from a copy of your own"
+	if (f && !source && !f->advice)
+		f->advice = r->facts->store ? "repair files has no source for them: put them back "
+					      "from a copy of your own"
 					    : "no other node has them: name the store with --from";
-	return source != NULL;
+	if (!f || f->advice)
+		return false;
+	/*
+	 * The remedy names no node, for that would count as the user's decision against its files.
+	 */
+	offer(r, f, WORDS("repair", "files"), NULL,
+	      TEXT(r,
+		   "The files come back from %s, and what is there is kept beside them.  The pods "
+		   "that use them restart, which may interrupt the API.",
+		   source));
+	if (risk)
+		f->risk = risk;
+	else
+		prove_safe(r, f, "No data is touched, and no key that is in use is replaced.");
+	return true;
 }
 
 static bool find_certificates(struct rules *r)
 {
 	struct finding *f = NULL;
-	const char *obstacle = NULL;
+	const char *obstacle = NULL, *retired = NULL;
 
 	EACH_HOST(h, r) {
 		if (!h->files.expired)
@@ -209,20 +294,21 @@ static bool find_certificates(struct rules *r)
 		f = f ? f : add(r, FINDING_CERTIFICATES, NULL, "certificates have expired");
 		add_evidence(r, f, h, h->files.expired);
 		obstacle = obstacle ? obstacle : h->files.no_renewal;
+		retired = h->is_unlisted ? h->name : retired;
 	}
 	if (obstacle)
 		f->advice = TEXT(r, "%s, so kubeadm cannot renew them: issue new ones yourself",
 				 obstacle);
-	else if (f)
-		offer(r, f, WORDS("repair", "certs"), NULL,
-		      "kubeadm renews them with the cluster's own configuration, and the pods "
-		      "restart, which may interrupt the API.  No data is touched.");
-	return f && !obstacle;
-}
-
-static bool has_bad_files(const struct host_facts *host)
-{
-	return host->files.wrong || host->files.expired;
+	if (!f || obstacle)
+		return false;
+	offer(r, f, WORDS("repair", "certs"), NULL,
+	      "kubeadm renews them with the cluster's own configuration, and the pods "
+	      "restart, which may interrupt the API.");
+	if (retired)
+		f->risk = TEXT(r, "%s gets access again, though it is no longer a member", retired);
+	else
+		prove_safe(r, f, "No data is touched, and the CAs stay.");
+	return true;
 }
 
 /* Without a quorum this stops us: new data would not help a member that cannot start. */
@@ -231,14 +317,13 @@ static bool find_start_faults(struct rules *r)
 	bool found = false;
 
 	EACH_HOST(h, r) {
-		found |= h->start_fault || has_bad_files(h);
-		if (!h->start_fault || has_bad_files(h))
-			continue;
-		struct finding *f =
-			add(r, FINDING_START, h,
-			    TEXT(r, "etcd or the API server cannot start on %s", h->name));
-		add_evidence(r, f, h, h->start_fault);
-		f->advice = "first fix what keeps it from starting: a restore does not";
+		const enum host_layer layer = failed_layer(h);
+		const bool is_of_start = layer == LAYER_ADDRESS || layer == LAYER_MANIFEST;
+		found |= is_explained(h);
+		if (layer > LAYER_CLOCK && layer < LAYERS && !has_bad_files(h))
+			add_fault(r, is_of_start ? FINDING_START : FINDING_HOST, h,
+				  &h->layers[layer])
+				->may_pass = !is_of_start;
 	}
 	return found && !r->out->has_quorum;
 }
@@ -274,14 +359,140 @@ static bool find_blank(struct rules *r)
 	return true;
 }
 
+static void add_data_evidence(struct rules *r, struct finding *f, const struct host_facts *host)
+{
+	if (host->member != MEMBER_STOPPED)
+		return;
+	if (host->data.is_sound)
+		add_evidence(r, f, host,
+			     "its database and its WAL were read, and no damage was found");
+	else
+		add_evidence(r, f, host,
+			     TEXT(r, "its data was not checked: %s",
+				  host->data.unchecked ? host->data.unchecked
+						       : "a run may be moving it"));
+}
+
+/* Whether the member has lost only its quorum.  After a restart it does not answer without one. */
+static bool is_survivor(const struct host_facts *host)
+{
+	return (host->member == MEMBER_LEADERLESS && !host->data.unchecked) ||
+	       (host->member == MEMBER_STOPPED && host->data.is_sound);
+}
+
+/*
+ * A write is acknowledged when a majority has it, and half of the voters have a member in common
+ * with each majority.  So nothing is lost if the data of half of them ends within the survivor's
+ * log.
+ */
+static void weigh_survivor(struct rules *r, struct finding *f, const struct host_facts *survivor)
+{
+	const struct data_facts *own = &survivor->data;
+	const char *later = NULL;
+	size_t witnesses = 0;
+
+	EACH_HOST(h, r) {
+		if (!is_in(h, HAS_DATA | STATE(DAMAGED)) || !h->data.index)
+			continue;
+		witnesses++;
+		if (h->cluster_id && h->cluster_id != survivor->cluster_id)
+			later = TEXT(r, "%s has the data of another etcd cluster", h->name);
+		else if (h->data.term > own->term)
+			later = TEXT(r, "%s had followed a later leader", h->name);
+		else if (h->data.term == own->term && h->data.index > own->index)
+			later = TEXT(r, "%s had got %llu entries further", h->name,
+				     (unsigned long long)(h->data.index - own->index));
+	}
+	if (!later && r->facts->stored_revision > own->revision)
+		later = TEXT(r, "the store has revision %llu",
+			     (unsigned long long)r->facts->stored_revision);
+	if (!later && own->written_at && 2 * witnesses < count_in(r, IS_VOTER) &&
+	    r->facts->stored_until > own->written_at + LEASE_PERIOD_S)
+		later = TEXT(r, "the store goes on until %s", TIME_TEXT(r->facts->stored_until));
+	const char *end =
+		TEXT(r, "the data of %s ends at revision %llu, %s", survivor->name,
+		     (unsigned long long)own->revision,
+		     own->written_at ? TEXT(r, "written at %s (%s ago)", TIME_TEXT(own->written_at),
+					    TIME_AGO(r->facts->now, own->written_at))
+				     : "at a time that is not known");
+	if (later)
+		f->risk = TEXT(r, "%s, but %s.  The plan shows the point in time that is reached",
+			       end, later);
+	else if (2 * witnesses < count_in(r, IS_VOTER))
+		f->risk =
+			TEXT(r,
+			     "%s.  Nothing later is known, but the others may have gone on without "
+			     "it.  If the cluster worked after that time, those writes are lost",
+			     end);
+	else
+		prove_safe(r, f,
+			   TEXT(r,
+				"The files of %zu of %zu members were read, and none goes further "
+				"than those of %s.",
+				witnesses, count_in(r, IS_VOTER), survivor->name));
+}
+
+/* Says where the data was looked for.  Returns the host with the newest database; NULL: none. */
+static const struct host_facts *add_search(struct rules *r, struct finding *f)
+{
+	const struct host_facts *newest = NULL;
+
+	EACH_HOST(h, r) {
+		const struct database_file *file = &h->data.aside;
+		if (!h->data.directory || is_in(h, IS_VACANT))
+			continue;
+		if (h->data.unsearched)
+			add_evidence(r, f, h,
+				     TEXT(r, "no other database could be looked for: %s",
+					  h->data.unsearched));
+		else if (!file->path)
+			add_evidence(r, f, h,
+				     TEXT(r,
+					  "no other database was found in or beside %s, in "
+					  "/var/lib/etcd* or in /etc/kubernetes/tmp",
+					  h->data.directory));
+		else
+			add_evidence(r, f, h,
+				     TEXT(r,
+					  "etcd uses %s, but %s has revision %llu, written at %s",
+					  h->data.directory, file->path,
+					  (unsigned long long)file->revision,
+					  TIME_TEXT(file->written_at)));
+		if (file->path && (!newest || file->written_at > newest->data.aside.written_at))
+			newest = h;
+	}
+	return newest;
+}
+
+static void advise_found_database(struct rules *r, struct finding *f, const struct host_facts *host)
+{
+	f->advice = TEXT(r,
+			 "do not reset a node.  If the data was moved, or the hostPath in "
+			 "etcd.yaml is mistyped, put that right.  Or: " US
+			 "save left.db --member %s --database %s --nodes %s && " US
+			 "restore left.db --nodes %s",
+			 host->name, host->data.aside.path, r->out->nodes, r->out->nodes);
+}
+
 static void offer_restore(struct rules *r, struct finding *f)
 {
 	const char *without = list_in(r, IS_VACANT, false);
 	const bool has_remains = count_in(r, HAS_DATA | STATE(DAMAGED) | STATE(CORRUPT));
+	const struct host_facts *found = f->kind == FINDING_DATA ? add_search(r, f) : NULL;
+	const struct host_facts *survivor = NULL;
 
-	f->advice = has_remains ? NULL : advise_store(r);
+	if (found && !has_remains && found->data.aside.written_at > r->facts->stored_until &&
+	    found->data.aside.revision >= r->facts->stored_revision)
+		advise_found_database(r, f, found);
+	else if (!has_remains)
+		f->advice = advise_store(r);
 	if (f->advice)
 		return;
+	EACH_HOST(h, r)
+		if (is_survivor(h) &&
+		    (!survivor || h->data.term > survivor->data.term ||
+		     (h->data.term == survivor->data.term && h->data.index > survivor->data.index)))
+			survivor = h;
 	offer(r, f,
 	      without ? WORDS("restore", "--at", "last", "--without", without)
 		      : WORDS("restore", "--at", "last"),
@@ -290,10 +501,11 @@ static void offer_restore(struct rules *r, struct finding *f)
 		   has_remains ? ", up to the last write in the WAL" : " in the store",
 		   without ? TEXT(r, "  The cluster comes back without %s.", without) : ""));
 	if (!has_remains)
-		f->risk = "no node has the data any more, so what was written after the last point "
-			  "in the store is lost";
-	else if (!count_in(r, STATE(LEADERLESS)))
-		f->risk = "no member that runs has intact data, so what is left may be old.  The "
+		f->risk = "what was written after the last point in the store is lost";
+	else if (survivor)
+		weigh_survivor(r, f, survivor);
+	else
+		f->risk = "no member is known to have sound data, so what is left may be old.  The "
 			  "plan shows the point in time that is reached";
 }
 
@@ -302,7 +514,10 @@ static void advise_waiting(struct rules *r, struct finding *f)
 {
 	const char *silent = list_in(r, STATE(UNREACHABLE), false);
 	const char *gone = list_in(r, STATE(UNREACHABLE) | STATE(GONE), false);
+	size_t sound = 0;
 
+	EACH_HOST(h, r)
+		sound += is_survivor(h);
 	if (count_in(r, STATE(UNKNOWN)))
 		f->advice = TEXT(r,
 				 "nothing is safe while the state of %s is not known: fix what the "
@@ -316,12 +531,17 @@ static void advise_waiting(struct rules *r, struct finding *f)
 				 silent, gone);
 	else if (count_in(r, STATE(STOPPED)))
 		f->advice = TEXT(r,
-				 "the data looks intact, so do not restore: find out why etcd does "
-				 "not run on %s",
+				 "%s.  Nothing that etcd needs was found to be broken: read its "
+				 "log on %s, and check the network between the members",
+				 2 * sound > count_in(r, IS_VOTER)
+					 ? "most members show no damage, so the quorum can return "
+					   "without a restore"
+					 : "it is not known whether the data is sound",
 				 list_in(r, STATE(STOPPED), false));
 	else
-		f->advice = "the members run and have their data, so do not restore: check the "
-			    "network between them";
+		f->advice =
+			"most members run, so the quorum can return without a restore: check the "
+			"network between them";
 	f->may_pass = !silent && !count_in(r, STATE(UNKNOWN));
 }
 
@@ -332,9 +552,12 @@ static bool find_lost_quorum(struct rules *r)
 	if (r->out->has_quorum)
 		return false;
 	const bool has_lost_data = !count_in(r, HAS_DATA | STATE(UNREACHABLE) | STATE(UNKNOWN));
-	struct finding *f = add_with_members(r, has_lost_data ? FINDING_DATA : FINDING_QUORUM,
-					     has_lost_data ? "no member has intact data"
-							   : "etcd has lost its quorum");
+	struct finding *f =
+		add_with_members(r, has_lost_data ? FINDING_DATA : FINDING_QUORUM,
+				 has_lost_data ? "no member has intact data in its data directory"
+					       : "etcd has lost its quorum");
+	EACH_HOST(h, r)
+		add_data_evidence(r, f, h);
 	if (count_in(r, STATE(UNREACHABLE) | STATE(UNKNOWN)) || 2 * count_in(r, HAS_DATA) > members)
 		advise_waiting(r, f);
 	else
@@ -359,13 +582,28 @@ static bool find_recreated(struct rules *r)
 	return true;
 }
 
+/* Any repair of a member would copy the leader's data, and so make a majority of it. */
+static bool find_dispute(struct rules *r)
+{
+	if (!r->facts->dispute)
+		return false;
+	struct finding *f = add_with_members(
+		r, FINDING_SPLIT,
+		"the members have different data, and no majority shows which is right");
+	add_evidence(r, f, NULL, r->facts->dispute);
+	f->advice =
+		TEXT(r,
+		     "read those keys on each member, and choose one.  To give its data to all: " US
+		     "save right.db --member NAME --compare=false --nodes %s && " US
+		     "restore right.db --nodes %s",
+		     r->out->nodes, r->out->nodes);
+	return true;
+}
+
 static void offer_replace(struct rules *r, struct finding *f, const struct host_facts *host)
 {
-	const char *cost =
-		TEXT(r,
-		     "It joins as a learner, and gets the data from the others.  The API stays up, "
-		     "and %s.",
-		     host->member == MEMBER_REMOVED ? "its old data is kept" : "nothing is lost");
+	const char *cost = "It joins as a learner, and gets the data from the others.  The API "
+			   "stays up, and any old data is kept.";
 
 	if (!host->successor) {
 		offer(r, f, WORDS("repair", "node", host->name), NULL, cost);
@@ -391,27 +629,49 @@ static bool may_have_real_data(const struct rules *r, const struct host_facts *r
 	return count_in(r, STATE(REMOVED)) >= count_in(r, STATE(SERVES));
 }
 
-/* An emptied member's API server shows an empty cluster, so this comes before all else. */
+static void add_broken_member(struct rules *r, const struct host_facts *h)
+{
+	const bool is_outvoted = h->data.hash == HASH_OUTVOTED;
+	struct finding *f = add(r, FINDING_MEMBER, h,
+				TEXT(r, "the member on %s %s, but the quorum holds", h->name,
+				     is_outvoted ? "has other data than the majority"
+				     : h->member == MEMBER_REMOVED ? "is not part of the cluster"
+				     : h->member == MEMBER_EMPTIED ? "has lost its data"
+								   : "is damaged"));
+
+	add_evidence(r, f, h, h->why);
+	if (failed_layer(h) <= LAYER_KUBELET) {
+		f->advice = "it can be replaced when its host works: run recover again then";
+		return;
+	}
+	offer_replace(r, f, h);
+	if (h->member == MEMBER_REMOVED && may_have_real_data(r, h))
+		f->risk = TEXT(r,
+			       "it has data from before %s began a cluster without it.  Go on only "
+			       "if what the API shows now is what you want to keep",
+			       list_in(r, STATE(SERVES), false));
+	else if (h->member == MEMBER_REMOVED || h->is_unlisted)
+		f->risk = "it gets its vote back, though it may have been removed on purpose";
+	else if (r->facts->uncompared)
+		f->risk = TEXT(r, "it may copy the data of %s, which could not be compared",
+			       r->facts->uncompared);
+	else
+		prove_safe(r, f,
+			   "The others still count it as a member, so they have every write.");
+}
+
+/*
+ * Wrong data could spread to a new member, and an emptied member's API server shows an empty
+ * cluster.  So these come before all else.
+ */
 static bool find_broken_members(struct rules *r)
 {
-	EACH_HOST(h, r) {
-		if (!is_in(h, IS_BROKEN))
-			continue;
-		struct finding *f =
-			add(r, FINDING_MEMBER, h,
-			    TEXT(r, "the member on %s %s, but the quorum holds", h->name,
-				 h->member == MEMBER_REMOVED   ? "is not part of the cluster"
-				 : h->member == MEMBER_EMPTIED ? "has lost its data"
-							       : "is damaged"));
-		add_evidence(r, f, h, h->why);
-		offer_replace(r, f, h);
-		if (h->member == MEMBER_REMOVED && may_have_real_data(r, h))
-			f->risk = TEXT(
-				r,
-				"it has data from before %s began a cluster without it.  "
-				"Go on only if what the API shows now is what you want to keep",
-				list_in(r, STATE(SERVES), false));
-	}
+	EACH_HOST(h, r)
+		if (h->member == MEMBER_CORRUPT)
+			add_broken_member(r, h);
+	EACH_HOST(h, r)
+		if (is_in(h, IS_BROKEN & ~STATE(CORRUPT)))
+			add_broken_member(r, h);
 	return false;
 }
 
@@ -432,8 +692,8 @@ static bool find_deleted(struct rules *r)
 	      NULL,
 	      "All that was deleted in that burst comes back as it was.  Nothing else goes back in "
 	      "time.");
-	if (lost->is_optional)
-		f->risk = "it may have been deleted on purpose";
+	f->risk = lost->locks_out ? "it gives rights back that may have been revoked on purpose"
+				  : "some of that may have been deleted on purpose";
 	return false;
 }
 
@@ -454,8 +714,14 @@ static bool find_vacant_nodes(struct rules *r)
 					 h->name);
 		else
 			offer_replace(r, f, h);
-		if (!is_gone && !h->was_control_plane)
-			f->risk = "nothing shows that this host was a control plane";
+		if (h->successor)
+			prove_safe(r, f,
+				   "You have named its successor, and the quorum has every write.");
+		else if (!is_gone)
+			f->risk = TEXT(r, "it gets the cluster's keys and a vote, though %s",
+				       h->was_control_plane
+					       ? "it may have been retired on purpose"
+					       : "nothing shows that it was a control plane");
 	}
 	return false;
 }
@@ -470,10 +736,15 @@ static bool find_full(struct rules *r)
 	if (!f->advice && count_in(r, STATE(SERVES)) < count_in(r, IS_VOTER))
 		f->advice = TEXT(r, "defrag needs every member: first bring back or replace %s",
 				 list_in(r, IS_VOTER & ~STATE(SERVES), false));
-	if (!f->advice)
-		offer(r, f, WORDS("defrag"), NULL,
-		      "Old revisions are compacted, and the members are defragmented one by one.  "
-		      "No object is lost.");
+	if (f->advice)
+		return false;
+	offer(r, f, WORDS("defrag"), NULL,
+	      "Old revisions are compacted, and the members are defragmented one by one.");
+	if (r->facts->lost.name)
+		f->risk = TEXT(r, "it drops the old revisions, from which %s could come back",
+			       r->facts->lost.all);
+	else
+		prove_safe(r, f, "No object is lost.");
 	return false;
 }
 
@@ -481,8 +752,7 @@ static bool find_absent_members(struct rules *r)
 {
 	EACH_HOST(h, r) {
 		const bool is_up = is_in(h, STATE(STOPPED) | STATE(LEADERLESS));
-		if ((!is_up && !is_in(h, STATE(UNREACHABLE) | STATE(UNKNOWN))) ||
-		    has_bad_files(h) || h->start_fault)
+		if ((!is_up && !is_in(h, STATE(UNREACHABLE) | STATE(UNKNOWN))) || is_explained(h))
 			continue;
 		struct finding *f = add(r, FINDING_NODE, h,
 					TEXT(r, "%s %s, but the quorum holds", h->name,
@@ -490,9 +760,10 @@ static bool find_absent_members(struct rules *r)
 					     : is_up ? "is up without a member that serves"
 						     : "is off, or cut off"));
 		add_evidence(r, f, h, h->why);
+		add_data_evidence(r, f, h);
 		f->may_pass = is_up;
 		f->advice = TEXT(r, "do not restore.  %s: " US "repair node %s%s",
-				 is_up ? "Check kubelet and the network there.  If its data is "
+				 is_up ? "Check etcd's log and the network there.  If its data is "
 					 "the cause"
 				       : "Bring the node back.  If it is gone for good",
 				 h->name, is_up ? "" : " --with NAME=ADDRESS");
@@ -525,8 +796,8 @@ static bool find_api_faults(struct rules *r)
 	const size_t before = r->out->count;
 
 	EACH_HOST(h, r) {
-		if (!h->api_fault || !is_in(h, STATE(SERVES) | STATE(NONE)) || has_bad_files(h) ||
-		    h->start_fault || r->facts->full)
+		if (!h->api_fault || !is_in(h, STATE(SERVES) | STATE(NONE)) || is_explained(h) ||
+		    r->facts->full)
 			continue;
 		struct finding *f = add(r, FINDING_API, h,
 					TEXT(r, "the API server on %s is not ready", h->name));
@@ -544,6 +815,55 @@ static bool find_api_faults(struct rules *r)
 	return false;
 }
 
+static bool find_read_faults(struct rules *r)
+{
+	EACH_HOST(h, r)
+		if (h->read_fault.problem && is_in(h, STATE(SERVES) | STATE(NONE)) &&
+		    !has_bad_files(h))
+			add_fault(r, FINDING_API, h, &h->read_fault);
+	return false;
+}
+
+/* Controllers and kubelets need the API, so any other finding may be the cause of theirs. */
+static bool find_idle_components(struct rules *r)
+{
+	if (r->out->count)
+		return false;
+	for (size_t i = 0; i < CONTROLLERS; i++)
+		if (r->facts->controllers[i].problem)
+			add_fault(r, FINDING_CONTROLLER, NULL, &r->facts->controllers[i]);
+	EACH_HOST(h, r) {
+		if (!h->node_state || text_same(h->node_state, "Ready"))
+			continue;
+		const struct fault fault = {
+			TEXT(r, "kubelet runs, but the Node is %s", h->node_state), NULL,
+			text_same(h->node_state, "missing")
+				? "kubelet registers it when it starts.  On that node: systemctl "
+				  "restart kubelet"
+				: TEXT(r, "its conditions say why: kubectl describe node %s",
+				       h->name)
+		};
+		add_fault(r, FINDING_HOST, h, &fault);
+	}
+	return false;
+}
+
+static bool find_set_back(struct rules *r)
+{
+	const char *snapshot = r->facts->abandoned;
+
+	if (!snapshot)
+		return false;
+	struct finding *f = add(r, FINDING_TIMELINE, NULL, "the cluster was set back in time");
+	add_evidence(r, f, NULL, TEXT(r, "its history does not go on from snapshot %s", snapshot));
+	f->advice = TEXT(r,
+			 "see what it has lost: " US
+			 "diff %s --live --from %s.  If that was meant, move the snapshots of the "
+			 "old timeline out of the store",
+			 snapshot, r->facts->store);
+	return false;
+}
+
 /* A load balancer may lead to a node that has any other fault. */
 static bool find_endpoint(struct rules *r)
 {
@@ -553,7 +873,7 @@ static bool find_endpoint(struct rules *r)
 		add(r, FINDING_ENDPOINT, NULL,
 		    "every API server is ready, but your kubeconfig does not reach them");
 	add_evidence(r, f, NULL, r->facts->endpoint_fault);
-	f->advice = "the control planes work, so do not restore.  Check the load balancer, the "
+	f->advice = "etcd serves, so do not restore.  Check the load balancer, the "
 		    "network on the way to it, and the kubeconfig";
 	f->may_pass = true;
 	return false;
@@ -563,12 +883,14 @@ static bool find_endpoint(struct rules *r)
 static bool (*const all_rules[])(struct rules *) = {
 	find_run,
 	find_split,
+	find_disks_and_clocks,
 	find_files,
 	find_certificates,
 	find_start_faults,
 	find_blank,
 	find_lost_quorum,
 	find_recreated,
+	find_dispute,
 	find_broken_members,
 	find_deleted,
 	find_vacant_nodes,
@@ -576,7 +898,10 @@ static bool (*const all_rules[])(struct rules *) = {
 	find_absent_members,
 	find_unsettled_hosts,
 	find_api_faults,
+	find_read_faults,
 	find_endpoint,
+	find_idle_components,
+	find_set_back,
 };
 
 void diagnose(const struct facts *facts, struct arena *arena, struct diagnosis *out)
@@ -595,13 +920,15 @@ void diagnose(const struct facts *facts, struct arena *arena, struct diagnosis *
 const char *finding_kind_name(enum finding_kind kind)
 {
 	static const char *const names[] = {
-		[FINDING_RUN] = "run",         [FINDING_SPLIT] = "split",
-		[FINDING_FILES] = "files",     [FINDING_CERTIFICATES] = "certificates",
-		[FINDING_START] = "start",     [FINDING_QUORUM] = "quorum",
-		[FINDING_DATA] = "data",       [FINDING_BLANK] = "blank",
-		[FINDING_MEMBER] = "member",   [FINDING_NODE] = "node",
-		[FINDING_DELETED] = "deleted", [FINDING_FULL] = "full",
-		[FINDING_API] = "api",         [FINDING_ENDPOINT] = "endpoint",
+		[FINDING_RUN] = "run",           [FINDING_SPLIT] = "split",
+		[FINDING_FILES] = "files",       [FINDING_CERTIFICATES] = "certificates",
+		[FINDING_START] = "start",       [FINDING_QUORUM] = "quorum",
+		[FINDING_DATA] = "data",         [FINDING_BLANK] = "blank",
+		[FINDING_MEMBER] = "member",     [FINDING_NODE] = "node",
+		[FINDING_DELETED] = "deleted",   [FINDING_FULL] = "full",
+		[FINDING_API] = "api",           [FINDING_ENDPOINT] = "endpoint",
+		[FINDING_HOST] = "host",         [FINDING_CONTROLLER] = "controller",
+		[FINDING_TIMELINE] = "timeline",
 	};
 
 	return names[kind];

@@ -8,6 +8,21 @@
 #include "cluster/member_state.h"
 #include "etcd/cluster.h"
 #include "pki/survey.h"
+#include "service/host_layers.h"
+#include "snapshot/database_copy.h"
+
+/* What is known of a member's data.  0 and NULL mean "not known". */
+struct data_facts {
+	const char *directory;
+	bool is_sound;         /* it is stopped, and its database and its WAL were checked */
+	const char *unchecked; /* why they were not */
+	enum hash_verdict hash;
+	/* Of its last entry, in the WAL or in the database; the time is in unix seconds. */
+	uint64_t term, index, revision, written_at;
+	/* If no member has the data: the newest database elsewhere on the host. */
+	struct database_file aside;
+	const char *unsearched; /* why none could be looked for */
+};
 
 /* All texts are sentences without the host's name; NULL: there is no such fault. */
 struct host_facts {
@@ -21,7 +36,11 @@ struct host_facts {
 	bool was_control_plane; /* etcd, the API, the profile or a snapshot knows it as one */
 	const char *successor;  /* of a node that is gone: NAME=ADDRESS of a blank host */
 	struct host_files files;
-	const char *start_fault; /* what would keep etcd or the API server from starting */
+	struct data_facts data;
+	bool is_unlisted; /* the members that have the quorum do not count its member */
+	struct fault layers[LAYERS];
+	struct fault read_fault; /* of an API server that is ready */
+	const char *node_state;  /* "Ready", "NotReady" or "missing"; NULL: not known */
 	const char *api_fault;   /* why its API server is not ready */
 	const char *unread;      /* why its files or its lock could not be read */
 };
@@ -40,16 +59,19 @@ struct run_facts {
 struct lost_object {
 	const char *name;       /* "configmap/kubeadm-config"; NULL: there is none */
 	const char *namespace_; /* NULL: it has none */
-	const char *all;  /* all such objects: "configmap/kubeadm-config, daemonset/kube-proxy" */
-	bool locks_out;   /* it is the binding that gives the administrator's rights */
-	bool is_optional; /* some clusters do without it on purpose */
+	const char *all; /* all such objects: "configmap/kubeadm-config, daemonset/kube-proxy" */
+	bool locks_out;  /* it is the binding that gives the administrator's rights */
 };
 
 /* Strings are borrowed. */
 struct facts {
 	struct host_facts hosts[CLUSTER_MEMBERS_MAX];
 	size_t count;
-	bool needs_nodes; /* commands cannot rely on the API to name the hosts */
+	bool needs_nodes;       /* commands cannot rely on the API to name the hosts */
+	uint64_t now;           /* unix seconds */
+	const char *dispute;    /* in what members differ among which there is no majority */
+	const char *uncompared; /* a member that serves, and whose hash was asked for in vain */
+	struct fault controllers[CONTROLLERS];
 	struct run_facts run;
 	struct lost_object lost;
 	const char *full,
@@ -60,7 +82,10 @@ struct facts {
 
 	const char *store, *store_fault; /* its URL; why it cannot be read */
 	const char *snapshot; /* the name of the newest one of this cluster that is intact */
-	bool is_recreated;    /* the cluster has the CA of its snapshots, but another kube-system */
+	/* the store's last time, and its highest revision */
+	uint64_t stored_until, stored_revision;
+	const char *abandoned; /* a snapshot with writes that the cluster has gone back from */
+	bool is_recreated; /* the cluster has the CA of its snapshots, but another kube-system */
 };
 
 enum finding_kind {
@@ -78,20 +103,25 @@ enum finding_kind {
 	FINDING_FULL,
 	FINDING_API,
 	FINDING_ENDPOINT,
+	FINDING_HOST,
+	FINDING_CONTROLLER,
+	FINDING_TIMELINE,
 };
 
 enum { REMEDY_WORDS = 12, FINDINGS_MAX = 2 * CLUSTER_MEMBERS_MAX + 8 };
 
+enum { EVIDENCE_MAX = 2 * CLUSTER_MEMBERS_MAX };
+
 struct finding {
 	enum finding_kind kind;
-	const char *node;                              /* NULL: it is about the whole cluster */
-	const char *problem;                           /* one sentence, without a full stop */
-	const char *evidence[CLUSTER_MEMBERS_MAX + 1]; /* ends with NULL */
+	const char *node;                       /* NULL: it is about the whole cluster */
+	const char *problem;                    /* one sentence, without a full stop */
+	const char *evidence[EVIDENCE_MAX + 1]; /* ends with NULL */
 
 	/* The arguments of one of our commands; none: no command is safe, and `advice` is set. */
 	const char *remedy[REMEDY_WORDS];
 	const char *cost;        /* of the remedy, in sentences */
-	const char *risk;        /* why a person must agree to it; NULL: it loses nothing */
+	const char *risk;        /* why a person must agree to it; NULL: it is proved safe */
 	const char *nodes_after; /* the value of --nodes once it has worked; NULL: as before */
 	const char *command;     /* the remedy as it is typed; the commands set it */
 
@@ -101,7 +131,7 @@ struct finding {
 
 struct diagnosis {
 	struct finding findings[FINDINGS_MAX]; /* in the order in which to repair them */
-	size_t count;                          /* 0: the cluster works */
+	size_t count;                          /* 0: no fault was found */
 	bool has_quorum;                       /* a quorum serves the cluster's data */
 	const char *nodes;                     /* all hosts, as the value of --nodes */
 };

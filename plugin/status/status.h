@@ -1,7 +1,7 @@
 /*
  * status: derives member health, the newest snapshot and the alarms from the results of discover()
  * and a store's catalog, and from these the facts for the diagnosis.  Only status_look.c,
- * status_ask.c and status_objects.c do I/O.
+ * status_ask.c, status_api.c and status_objects.c do I/O.
  */
 #pragma once
 
@@ -10,6 +10,7 @@
 #include "kube/write_trial.h"
 #include "pitr/wal_state.h"
 #include "plugin/status/diagnosis.h"
+#include "snapshot/database_copy.h"
 #include "steps/run_state.h"
 #include "store/catalog.h"
 
@@ -32,6 +33,15 @@ struct node_status {
 	bool run_catches_up;         /* it keeps what is written until etcd stops */
 	bool run_is_decided;         /* it has passed its commit, or is being undone */
 	struct etcd_metrics metrics; /* all 0: not known */
+	struct host_layers layers;
+	struct err layers_err; /* why they could not be read */
+	/* the fatal line of one that has ended; or NULL */
+	const char *controller_ends[CONTROLLERS];
+	/* set by status_ask_api(), if its API server is ready */
+	struct write_trial trial;
+	/* ALARM: it does not serve what etcd has; else why it was not tried */
+	struct err trial_err;
+	const char *node_state; /* "Ready", "NotReady" or "missing"; NULL: not known */
 
 	/* filled by status_find_alarms() */
 	const char *role; /* "leader", "follower", "learner"; "": it does not answer */
@@ -70,6 +80,8 @@ struct backup_status {
 	bool out_of_reach;   /* that is certain, and not merely unknown */
 	/* set by status_look(): the data needs this encryption key, and an API server lacks it */
 	const char *lost_key;
+	/* a snapshot with writes that the cluster has lost by going back in time; or NULL */
+	const struct catalog_entry *abandoned;
 	/* set by status_find_rebuild(): */
 	bool lacks_files;        /* there is a snapshot, but no control plane's files that fit it */
 	bool could_save_files;   /* a control plane was read, so that can be changed */
@@ -92,10 +104,19 @@ struct status {
 
 	struct node_status nodes[CLUSTER_MEMBERS_MAX];
 	struct host_files files[CLUSTER_MEMBERS_MAX];
-	struct write_trial trial; /* on the first API server that is ready */
-	struct err endpoint_err;  /* why the user's kubeconfig does not reach the API */
-	bool is_denied;           /* it does, but has lost an administrator's rights */
-	const char *unchecked;    /* what could not be tried, and why; NULL: nothing */
+	struct write_trial trial;  /* the first that was refused, or else any */
+	struct err endpoint_err;   /* why the user's kubeconfig does not reach the API */
+	bool is_denied;            /* it does, but has lost an administrator's rights */
+	const char *endpoint_note; /* it does not reach the API, but that is no fault; or NULL */
+	struct texts unchecked; /* what "the cluster works" needs and was not looked at, and why */
+	/* set by status_ask_api() */
+	/* why it counts as not renewed; NULL: it is, or none */
+	const char *idle_leases[CONTROLLERS];
+	size_t leases_renewed, workers, workers_ready;
+	/* set by status_look(); see struct facts */
+	const char *dispute;
+	struct database_file aside[CLUSTER_MEMBERS_MAX];
+	struct err aside_errs[CLUSTER_MEMBERS_MAX];
 	/* set by status_ask_objects(); see struct facts */
 	struct lost_object lost;
 	const char *full, *full_advice;
@@ -103,7 +124,8 @@ struct status {
 	bool has_unseen_members; /* diagnosis.nodes has hosts that were not looked at */
 	/* filled by status_find_alarms() */
 	const char *alarms[STATUS_ALARMS_MAX];
-	size_t alarm_count;                    /* may be more than STATUS_ALARMS_MAX */
+	size_t alarm_count;               /* may be more than STATUS_ALARMS_MAX */
+	size_t member_alarms, own_alarms; /* where those of the members end, and findings begin */
 	const char *advice[STATUS_ADVICE_MAX]; /* less urgent than alarms */
 	size_t advice_count;
 };
@@ -115,6 +137,7 @@ struct status_settings {
 	const char *nodes;      /* replaces --nodes; NULL: it does not */
 	const char *successors; /* "NAME=ADDRESS,...": blank hosts for the nodes of --without */
 	bool needs_store;       /* a store that cannot even be opened is an error */
+	bool spares_cluster;    /* leave out the checks that read all of a large database */
 };
 
 /* A status, with the memory and the SSH sessions that it refers to. */
@@ -154,8 +177,20 @@ void status_find_rebuild(struct arena *arena, const struct metadata *own,
  */
 void status_find_span(struct status *status, const struct catalog *catalog);
 
-/* Fills metrics, nodes and trial.  Changes no node; failures are logged.  status_ask.c */
+/* Fills `nodes`.  Changes no node; failures are logged.  status_ask.c */
 void status_ask(struct status *status);
+
+/* Then tries the API servers, and asks for the Leases and the Nodes.  status_api.c */
+void status_ask_api(struct status *status);
+
+/* Adds a sentence to status->unchecked. */
+void status_note_unchecked(struct status *status, const char *fmt, ...)
+	__attribute__((format(printf, 2, 3)));
+
+/*
+ * What was found to work, as a clause in the arena; for a status with nothing wrong or unchecked.
+ */
+const char *status_describe_checks(const struct status *status);
 
 void status_find_alarms(struct status *status);
 

@@ -8,6 +8,7 @@
 #include "plugin/catalog/growth.h"
 #include "plugin/status/status.h"
 
+#include <stdio.h>
 #include <string.h>
 
 enum {
@@ -197,9 +198,34 @@ static void advise_span(struct status *s)
 				b->newest->name, b->url));
 }
 
+/* The cluster works as long as one copy of a controller leads. */
+static void advise_standbys(struct status *s)
+{
+	for (size_t i = 0; i < cluster_host_count(&s->found->cluster); i++)
+		for (size_t k = 0; k < CONTROLLERS; k++)
+			if (s->nodes[i].controller_ends[k])
+				add_advice(s, arena_printf(s->arena, "%s: %s has ended: %s",
+							   s->found->hosts[i].node.name,
+							   api_pods[k + 1],
+							   s->nodes[i].controller_ends[k]));
+}
+
+void status_note_unchecked(struct status *s, const char *fmt, ...)
+{
+	char text[1024];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	if (s->unchecked.count < TEXTS_MAX)
+		s->unchecked.items[s->unchecked.count++] = arena_strdup(s->arena, text);
+}
+
 void status_advise(struct status *s)
 {
-	add_advice(s, s->unchecked);
+	add_advice(s, s->endpoint_note);
+	advise_standbys(s);
 	advise_restore(s);
 	advise_span(s);
 	for (size_t i = 0; i < s->found->cluster.count; i++)

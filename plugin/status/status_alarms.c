@@ -161,6 +161,11 @@ static void evaluate_member(struct status *s, size_t i, const struct host *leade
 		health_add(m, "empty");
 	if (member_state(f) == MEMBER_EMPTIED && !has_lost_data(s))
 		alarm_add(s, "%s has lost its data and started empty", node);
+	if (f->hash_verdict == HASH_OUTVOTED || f->hash_verdict == HASH_DISPUTED) {
+		health_add(m, "differs");
+		alarm_add(s, "the members have different data: %s: %s", node,
+			  cluster_member_evidence(s->found, i));
+	}
 	if (f->status.quota)
 		m->quota = f->status.quota;
 	if (leader) {
@@ -475,11 +480,13 @@ void status_find_alarms(struct status *s)
 		evaluate_start(s, i);
 	evaluate_cluster(s);
 	evaluate_apiservers(s);
+	s->member_alarms = s->alarm_count;
 	evaluate_other_etcd(s);
 	evaluate_backup(s);
 	evaluate_wal(s);
 	evaluate_rebuild(s);
 	evaluate_cronjobs(s);
+	s->own_alarms = s->alarm_count;
 	status_advise(s);
 }
 
@@ -492,7 +499,9 @@ void status_alarm_findings(struct status *s)
 		 * a run that is going on, such as a nightly drill, is nothing to wake anybody for
 		 */
 		if (f->kind == FINDING_DELETED || f->kind == FINDING_FILES ||
-		    f->kind == FINDING_ENDPOINT || (f->kind != FINDING_RUN && !s->alarm_count))
+		    f->kind == FINDING_ENDPOINT || f->kind == FINDING_HOST ||
+		    f->kind == FINDING_CONTROLLER || f->kind == FINDING_TIMELINE ||
+		    (f->kind != FINDING_RUN && !s->alarm_count))
 			alarm_add(s, "%s%s%s", f->problem, f->evidence[0] ? ": " : "",
 				  f->evidence[0] ? f->evidence[0] : "");
 }

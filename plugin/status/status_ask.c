@@ -110,6 +110,22 @@ static void read_lock(struct node *node, struct node_status *out)
 	out->run_is_decided = run.committed || run.undoing;
 }
 
+static void read_layers(struct node *node, struct arena *arena, struct node_status *out)
+{
+	const struct member *member = out->checked.member;
+	struct service controller = service_controllers(node);
+	struct service_end end;
+
+	host_layers_read(node, member ? member->data_dir : NULL, arena, deadline_in(CHECKS_MS),
+			 &out->layers, &out->layers_err);
+	for (size_t i = 0; i < CONTROLLERS && !out->api_err.code; i++) {
+		controller.programs = argv(api_pods[i + 1]);
+		if (out->layers.controllers[i].has_manifest && !out->layers.controllers[i].runs &&
+		    service_last_end(&controller, NULL, deadline_in(ASK_MS), &end))
+			out->controller_ends[i] = arena_strdup(arena, end.line);
+	}
+}
+
 static int ask_node(struct node *node, void *arg, struct err *err)
 {
 	struct status *s = arg;
@@ -135,28 +151,11 @@ static int ask_node(struct node *node, void *arg, struct err *err)
 				    .has_api = found->has_api };
 	make_restore_checks(node, s->found, &own->checked);
 	ask_apiserver(node, s->found, own);
+	read_layers(node, found->arena, own);
 	return 0;
-}
-
-static int try_write(struct node *node, void *arg, struct err *err)
-{
-	struct status *s = arg;
-	const struct play_node *self = &s->nodes[node->index].checked;
-
-	return write_trial(node, &self->api, node->address, &s->trial, err);
 }
 
 void status_ask(struct status *s)
 {
-	const struct discovery *d = s->found;
-	struct err err = ERR_INIT;
-	size_t i = 0;
-
-	fleet_run(d->fleet, ask_node, s, NULL, &err);
-	while (i < cluster_host_count(&d->cluster) &&
-	       (!s->nodes[i].has_api_role || s->nodes[i].api_err.code))
-		i++;
-	if (i < cluster_host_count(&d->cluster) && fleet_run_on(d->fleet, i, try_write, s, &err))
-		s->unchecked = arena_printf(s->arena, "no write could be tried on %s: %s",
-					    d->hosts[i].node.name, err.text);
+	fleet_run(s->found->fleet, ask_node, s, NULL, NO_ERR);
 }

@@ -54,6 +54,27 @@ static void find_snapshots(const struct metadata *own, const struct catalog *cat
 		out->newer_damaged = bad;
 }
 
+/* Under one cluster id, a later snapshot has a lower revision only if the cluster was set back. */
+static const struct catalog_entry *find_abandoned(const struct metadata *own,
+						  const struct catalog *catalog)
+{
+	const struct metadata *lowest = NULL;
+
+	for (size_t i = 0; own->cluster.id && i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		const struct metadata *m = &entry->metadata;
+		if (entry->state != CATALOG_OK || m->degraded || m->cluster.id != own->cluster.id ||
+		    clusters_differ(own, m))
+			continue;
+		if (!lowest || m->revision < lowest->revision)
+			lowest = m;
+		else if (m->revision > lowest->revision &&
+			 m->taken_at + m->took_ms / 1000 + CLOCK_SKEW_MAX < lowest->taken_at)
+			return entry;
+	}
+	return NULL;
+}
+
 void status_find_backup(const struct metadata *own, bool emptied, const struct catalog *catalog,
 			struct backup_status *out)
 {
@@ -71,6 +92,7 @@ void status_find_backup(const struct metadata *own, bool emptied, const struct c
 	}
 	out->replaced = former && (emptied || !has_own);
 	find_snapshots(out->replaced ? former : own, catalog, out);
+	out->abandoned = find_abandoned(own, catalog);
 }
 
 /*

@@ -20,13 +20,13 @@ static int raise_alarms(const struct options *opts, const struct status *s, stru
 		return err_hint(err, "%s",
 				options_hand_on_text(opts, (const char *const[]){ "recover", NULL },
 						     s->arena));
-	return first ? err_hint(err, "%s", first->advice) : -1;
+	return first ? finding_hint(first, err) : -1;
 }
 
 static int cmd_status(const struct options *opts, struct err *err)
 {
 	const struct status_settings settings = { &opts->discover, &opts->store,
-						  .needs_store = true };
+						  .needs_store = true, .spares_cluster = true };
 	scoped(status_look) struct status_look look = {
 		.status = { .allow_no_files = opts->save.with_pki == CHOICE_FALSE,
 			    .max_age_ms = opts->max_age_ms,

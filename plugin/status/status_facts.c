@@ -25,16 +25,92 @@ static bool was_control_plane(const struct status *s, const struct known_cluster
 	       cluster_has_node(saved_cluster(s), name);
 }
 
-static const char *find_start_fault(const struct status *s, size_t i)
+static void add_start_faults(const struct play_node *checked, struct fault layers[LAYERS])
 {
-	const struct play_node *checked = &s->nodes[i].checked;
-
 	for (const struct check *c = checked->checks; c < checked->checks + checked->check_count;
-	     c++)
-		if (c->of_start && c->err.code == ERR_UNSAFE)
-			return arena_printf(s->arena, "%s%s%s", c->err.text,
-					    c->err.hint[0] ? "; " : "", c->err.hint);
-	return NULL;
+	     c++) {
+		struct fault *fault =
+			&layers[c->err.cause == CAUSE_MISSING ? LAYER_ADDRESS : LAYER_MANIFEST];
+		if (c->of_start && c->err.code == ERR_UNSAFE && !fault->problem)
+			*fault = (struct fault){
+				text_same(c->name, "etcd") ? "etcd cannot start"
+							   : "the API server cannot start",
+				c->err.text,
+				c->err.hint[0] ? c->err.hint
+					       : "fix what the evidence names: a restore does not"
+			};
+	}
+}
+
+static struct data_facts describe_data(const struct status *s, size_t i)
+{
+	const struct host *f = &s->found->hosts[i];
+	const struct history_end *end = &f->history;
+	const uint64_t logged = member_runs(f) && f->status.raft_index > end->stored
+					? f->status.raft_index
+					: end->stored;
+
+	return (struct data_facts){
+		.directory = s->found->cluster.members[i].data_dir,
+		.is_sound = f->data_is_sound,
+		.unchecked = f->data_detail,
+		.hash = f->hash_verdict,
+		.term = end->term,
+		.index = logged > end->applied ? logged : end->applied,
+		.revision = member_runs(f) ? f->status.revision : end->revision,
+		.written_at = end->renewed_at ? end->renewed_at : end->written_at,
+		.aside = s->aside[i],
+		.unsearched = s->aside_errs[i].code ? s->aside_errs[i].text : NULL,
+	};
+}
+
+static struct fault describe_controller(const struct status *s, size_t k)
+{
+	const char *name = api_pods[k + 1], *last_words = NULL;
+	bool has_manifest = false, runs = false, sees_all = true;
+
+	for (size_t i = 0; i < cluster_host_count(&s->found->cluster); i++) {
+		const struct node_status *n = &s->nodes[i];
+		has_manifest |= n->layers.controllers[k].has_manifest;
+		runs |= n->layers.controllers[k].runs;
+		sees_all &= s->found->hosts[i].reached && !n->layers_err.code;
+		if (n->controller_ends[k] && !last_words)
+			last_words =
+				arena_printf(s->arena, "on %s it has ended: %s",
+					     s->found->hosts[i].node.name, n->controller_ends[k]);
+	}
+	if (has_manifest && !runs && sees_all)
+		return (struct fault){
+			arena_printf(s->arena, "no %s runs", name), last_words,
+			arena_printf(s->arena,
+				     "fix what its log names, in /var/log/pods/kube-system_%s-*/.  "
+				     "Its flags are in " MANIFESTS "/%s.yaml",
+				     name, name)
+		};
+	if (!s->idle_leases[k])
+		return (struct fault){ NULL };
+	return (struct fault){ arena_printf(s->arena, "no %s leads", name), s->idle_leases[k],
+			       arena_printf(s->arena,
+					    "its log is in /var/log/pods/kube-system_%s-*/.  It "
+					    "keeps the certificate that it started with; to "
+					    "restart it, on each control plane: pkill -x %.15s",
+					    name, name) };
+}
+
+static void describe_store(const struct backup_status *b, struct facts *out)
+{
+	const struct catalog_entry *newest =
+		b->newest && b->newest->state == CATALOG_OK ? b->newest : NULL;
+
+	out->store = b->url;
+	out->store_fault = b->error;
+	out->snapshot = newest ? newest->name : NULL;
+	out->stored_until = newest ? newest->metadata.taken_at : 0;
+	if (b->wal && b->wal->wal_until > out->stored_until)
+		out->stored_until = b->wal->wal_until;
+	out->stored_revision = b->furthest ? b->furthest->metadata.revision : 0;
+	out->abandoned = b->abandoned ? b->abandoned->name : NULL;
+	out->is_recreated = b->replaced;
 }
 
 static struct host_facts describe_host(const struct status *s, const struct known_cluster *known,
@@ -54,10 +130,17 @@ static struct host_facts describe_host(const struct status *s, const struct know
 		.revision = f->status.revision,
 		.voters = f->listed_voters,
 		.files = s->files[i],
-		.start_fault = find_start_fault(s, i),
+		.data = describe_data(s, i),
+		.is_unlisted = f->read && cluster_omits_member(d, i),
+		.node_state = node->node_state,
 		.api_fault = node->has_api_role && node->api_err.code ? node->api_err.text : NULL,
 	};
 
+	memcpy(host.layers, node->layers.faults, sizeof(host.layers));
+	add_start_faults(&node->checked, host.layers);
+	if (node->trial_err.code == ERR_ALARM)
+		host.read_fault = (struct fault){ "the API server does not serve what etcd has",
+						  node->trial_err.text, node->trial_err.hint };
 	if (host.member == MEMBER_BLANK && host.files.wrong) { /* some of its files are left */
 		host.member = MEMBER_UNKNOWN;
 		host.why = f->why_no_answer;
@@ -202,7 +285,6 @@ static struct run_facts describe_run(const struct status *s)
 void status_facts(const struct status *s, const struct status_settings *settings, struct facts *out)
 {
 	const struct discovery *d = s->found;
-	const struct backup_status *b = &s->backup;
 	const struct err *refused = &s->trial.refused;
 
 	*out = (struct facts){
@@ -215,13 +297,17 @@ void status_facts(const struct status *s, const struct status_settings *settings
 		.write_fault = refused->code ? refused->text : NULL,
 		.write_fault_advice = refused->hint,
 		.endpoint_fault = s->endpoint_err.code ? s->endpoint_err.text : NULL,
-		.store = b->url,
-		.store_fault = b->error,
-		.snapshot = b->newest && b->newest->state == CATALOG_OK ? b->newest->name : NULL,
-		.is_recreated = b->replaced,
+		.now = s->now,
+		.dispute = s->dispute,
 	};
-	for (size_t i = 0; i < out->count; i++)
+	describe_store(&s->backup, out);
+	for (size_t k = 0; k < CONTROLLERS; k++)
+		out->controllers[k] = describe_controller(s, k);
+	for (size_t i = 0; i < out->count; i++) {
 		out->hosts[i] = describe_host(s, settings->discover->known, i);
+		if (d->hosts[i].hash_fault)
+			out->uncompared = out->hosts[i].name;
+	}
 	add_absent_members(s, settings->discover->without, out);
 	add_forgotten_nodes(s, settings->discover, out);
 	assign_successors(settings->discover->without, settings->successors, s->arena, out);

@@ -5,6 +5,7 @@
 #include "cluster/cluster_uid.h"
 #include "cluster/database_files.h"
 #include "cluster/fingerprints.h"
+#include "cluster/member_hashes.h"
 #include "kube/kube_api.h"
 #include "pitr/wal_archive.h"
 #include "plugin/cli/output.h"
@@ -14,6 +15,9 @@
 #include "store/store_options.h"
 
 enum { REQUEST_MS = 10 * 1000, GLANCE_MS = 500, ENDPOINT_MS = 5 * 1000, ELECTION_MS = 3 * 1000 };
+
+/* Monitors run `status` every minute, so it reads no larger database than this as a whole. */
+static const uint64_t SMALL_DATABASE = 256 << 20;
 
 #define OUR_LABEL "?labelSelector=app.kubernetes.io%2Fname%3Detcd-backup"
 
@@ -284,14 +288,74 @@ static void look_at_endpoint(const struct discover_settings *settings, struct st
 	const bool is_denied = s->endpoint_err.cause == CAUSE_DENIED;
 	s->is_denied = is_denied && may_be_administrator(settings->kube);
 	if (settings->nodes && s->endpoint_err.code && !is_denied)
-		s->unchecked =
-			arena_join_list(s->arena, s->unchecked, "; ",
-					arena_printf(s->arena,
-						     "your kubeconfig did not reach the API, which "
-						     "is no alarm with --nodes: %s",
-						     s->endpoint_err.text));
+		s->endpoint_note = arena_printf(
+			s->arena,
+			"your kubeconfig did not reach the API, which is no alarm with --nodes: %s",
+			s->endpoint_err.text);
 	if (settings->nodes || is_denied)
 		s->endpoint_err = ERR_INIT;
+}
+
+static bool is_too_costly(const struct status_settings *settings, const struct discovery *d)
+{
+	for (size_t i = 0; settings->spares_cluster && i < d->cluster.count; i++)
+		if (d->hosts[i].status.db_size > SMALL_DATABASE)
+			return true;
+	return false;
+}
+
+static void look_at_data(const struct status_settings *settings, struct status_look *look)
+{
+	struct status *s = &look->status;
+	struct discovery *d = &look->found;
+	bool has_data = false;
+
+	cluster_examine_silent(d, settings->spares_cluster ? SMALL_DATABASE : UINT64_MAX);
+	if (!is_too_costly(settings, d))
+		cluster_compare_members(d, NULL);
+	else if (d->cluster.count > 1)
+		status_note_unchecked(s, "whether the members have the same data, which takes long "
+					 "at this size; recover compares them");
+	s->dispute = cluster_describe_dispute(d);
+	for (const struct host *h = d->hosts; h < d->hosts + d->cluster.count; h++) {
+		const enum member_state state = member_state(h);
+		has_data |= state == MEMBER_SERVES || state == MEMBER_LEADERLESS ||
+			    state == MEMBER_STOPPED;
+		if (h->hash_fault)
+			status_note_unchecked(s, "whether %s has the same data as the others: %s",
+					      h->node.name, h->hash_fault);
+	}
+	if (!has_data)
+		database_files_find_aside(d, s->aside, s->aside_errs);
+}
+
+static int compare_timeline(struct node *node, void *arg, struct err *err)
+{
+	struct status *s = arg;
+	const struct metadata *m = &s->backup.furthest->metadata;
+
+	(void)err;
+	if (member_history_passes(node, &s->found->cluster.members[node->index],
+				  discover_key_prefix(s->found), m->raft_applied, m->term,
+				  m->taken_at + CLOCK_SKEW_MAX) == HISTORY_PARTED)
+		s->backup.abandoned = s->backup.furthest;
+	return 0;
+}
+
+/* A cluster that was set back soon passes its snapshot's revision again, with other writes. */
+static void look_at_timeline(const struct status_settings *settings, struct status *s)
+{
+	const struct metadata *m = s->backup.furthest ? &s->backup.furthest->metadata : NULL;
+	size_t order[CLUSTER_MEMBERS_MAX];
+
+	if (!m || !m->raft_applied || !m->term || s->backup.abandoned ||
+	    !cluster_running_members(s->found, order) || !member_serves(&s->found->hosts[order[0]]))
+		return;
+	if (is_too_costly(settings, s->found))
+		status_note_unchecked(
+			s, "whether the WAL goes on from the newest snapshot; recover reads it");
+	else
+		fleet_run_on(s->found->fleet, order[0], compare_timeline, s, NO_ERR);
 }
 
 int status_look(const struct status_settings *settings, struct status_look *look, struct err *err)
@@ -310,12 +374,14 @@ int status_look(const struct status_settings *settings, struct status_look *look
 	if (check_any_host(d, err))
 		return -1;
 	confirm_leader(d);
-	cluster_examine_silent(d);
+	look_at_data(settings, look);
 	status_ask(s);
+	status_ask_api(s);
 	if (s->backup.url && read_store(settings, d, &look->catalog, s, err))
 		return -1;
 	if (!s->backup.url || s->backup.error)
 		survey_files(s, NULL);
+	look_at_timeline(settings, s);
 	look_at_endpoint(access, look);
 	status_ask_objects(s);
 	if (d->api_answered)

@@ -84,22 +84,17 @@ static void find_lost(struct status *s, size_t member)
 	struct err err = ERR_INIT;
 
 	if (fleet_run_on(s->found->fleet, member, search_member, &search, &err))
-		s->unchecked = arena_join_list(
-			s->arena, s->unchecked, "; ",
-			arena_printf(s->arena, "kubeadm's objects could not be looked for: %s",
-				     err.text));
+		status_note_unchecked(s, "kubeadm's objects: %s", err.text);
 	for (size_t i = 0; i < VITAL; i++) {
 		const struct vital_object *object = &vital[i];
 		if (!search.is_missing[i] ||
 		    (object->need == NEED_OPTIONAL && !search.was_deleted[i]))
 			continue;
 		if (!s->lost.name)
-			s->lost =
-				(struct lost_object){ .name = object->name,
-						      .namespace_ = object->namespace_,
-						      .locks_out = object->need == NEED_FOR_RIGHTS,
-						      .is_optional =
-							      object->need == NEED_OPTIONAL };
+			s->lost = (struct lost_object){ .name = object->name,
+							.namespace_ = object->namespace_,
+							.locks_out =
+								object->need == NEED_FOR_RIGHTS };
 		s->lost.all = arena_join_list(s->arena, s->lost.all, ", ", object->name);
 	}
 }

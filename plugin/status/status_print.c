@@ -122,6 +122,15 @@ struct tree *findings_tree(struct arena *arena, const struct diagnosis *found)
 	return list;
 }
 
+struct tree *unchecked_tree(struct arena *arena, const struct status *s)
+{
+	struct tree *list = tree_list(arena);
+
+	for (size_t i = 0; i < s->unchecked.count; i++)
+		tree_add(list, tree_new_string(arena, s->unchecked.items[i]));
+	return list;
+}
+
 struct tree *status_document(struct arena *arena, const struct status *s)
 {
 	struct tree *top = tree_map(arena), *members = tree_list(arena), *alarms = tree_list(arena),
@@ -148,6 +157,7 @@ struct tree *status_document(struct arena *arena, const struct status *s)
 	}
 	tree_set(arena, top, "alarms", alarms);
 	tree_set(arena, top, "advice", advice);
+	tree_set(arena, top, "notChecked", unchecked_tree(arena, s));
 	tree_set(arena, top, "findings", findings_tree(arena, &s->diagnosis));
 	return top;
 }
@@ -281,12 +291,14 @@ int status_print(const struct status *s, const struct print_settings *print, str
 	print_hosts(arena, s, print);
 	bool has_cronjobs = s->cronjobs && s->cronjobs->first;
 	if (s->backup.url || s->alarm_count || s->advice_count || has_cronjobs ||
-	    s->diagnosis.count)
+	    s->diagnosis.count || s->unchecked.count)
 		print_line("%s", "");
 	if (s->backup.url)
 		print_backup(s);
 	print_rebuild(&s->backup);
 	print_cronjobs(s);
+	for (size_t i = 0; i < s->unchecked.count; i++)
+		print_field("not checked", "%s", s->unchecked.items[i]);
 	for (size_t i = 0; i < s->advice_count; i++)
 		print_field("advice", "%s", s->advice[i]);
 	for (size_t i = 0; i < s->alarm_count && i < STATUS_ALARMS_MAX; i++)
@@ -294,7 +306,18 @@ int status_print(const struct status *s, const struct print_settings *print, str
 	for (size_t i = 0; i < s->diagnosis.count; i++) {
 		const struct finding *f = &s->diagnosis.findings[i];
 		print_field("finding", "%s", f->problem);
+		for (const char *const *line = f->evidence; *line; line++)
+			print_field("evidence", "%s", *line);
 		print_field("remedy", "%s", f->command ? f->command : f->advice);
+		if (f->risk)
+			print_field("RISK", "%s", f->risk);
 	}
 	return print_flush(err);
+}
+
+int finding_hint(const struct finding *f, struct err *err)
+{
+	return err_hint(err, "%s",
+			strlen(f->advice) < sizeof(err->hint) ? f->advice
+							      : "follow the advice above");
 }

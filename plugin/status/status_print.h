@@ -20,3 +20,9 @@ struct tree *status_document(struct arena *arena, const struct status *status);
 
 /* The findings as a list for a document, in the arena. */
 struct tree *findings_tree(struct arena *arena, const struct diagnosis *diagnosis);
+
+/* status->unchecked as a list, in the arena. */
+struct tree *unchecked_tree(struct arena *arena, const struct status *status);
+
+/* Makes the advice of a finding that was printed the hint, but never half of it.  Returns -1. */
+int finding_hint(const struct finding *finding, struct err *err);

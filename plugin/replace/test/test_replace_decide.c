@@ -11,6 +11,7 @@
  *   w  works                   d  is down           n  has no leader
  *   c  has a CORRUPT alarm     l  is a learner      u  is a learner that has never started
  *   e  has started empty       s  serves other data, under another leader
+ *   o  is outvoted by its hash x  has another hash, and no majority decides
  */
 static const struct {
 	const char *members;
@@ -41,6 +42,11 @@ static const struct {
 	{ "cwwwc", .peers = "bcd", .old = "a" },
 	{ "dwwu", .error = "another member is joining" },
 
+	/* different data */
+	{ "oww", .peers = "bc", .old = "a" },
+	{ "dowww", .error = "b has other data than the majority" },
+	{ "dxx", .error = "no majority" },
+
 	/* two clusters */
 	{ "sww", .error = "b and a each claim" },
 	{ "sww", .ignores_history = true, .peers = "bc", .old = "a" },
@@ -64,6 +70,9 @@ static struct host found_of(char letter, uint64_t id)
 		return (struct host){ .answers = false };
 	return (struct host){ .answers = true,
 			      .emptied = letter == 'e',
+			      .hash_verdict = letter == 'o'   ? HASH_OUTVOTED
+					      : letter == 'x' ? HASH_DISPUTED
+							      : HASH_AGREES,
 			      .status = { .cluster_id = 7,
 					  .member_id = id,
 					  .leader = letter == 'n' ? 0 : 100u + apart,

@@ -18,6 +18,7 @@ static struct facts facts_of(struct arena *arena, const char *members)
 			.member = (enum member_state)(strchr(LETTERS, members[i]) - LETTERS),
 			.why = members[i] == 'S' ? NULL : "why",
 			.cluster_id = 7,
+			.data.index = 100,
 			.leader = 1,
 			.voters = "a1 a2 a3",
 			.was_control_plane = true,
@@ -67,12 +68,12 @@ static void test_members(void)
 		{ "SDS", "member: repair node cp-2" },
 		{ "ESS", "member: repair node cp-1" },
 		{ "SSC", "member: repair node cp-3" },
-		{ "SSR", "member: repair node cp-3" },
+		{ "SSR", "member: repair node cp-3!" },
 		{ "SRR",
 		  "member: repair node cp-2!; member: repair node cp-3!" }, /* cp-1 has left them */
 		{ "SSJ", "node: ~" },
-		{ "SSB", "member: repair node cp-3" },
-		{ "SBB", "member: repair node cp-2; member: repair node cp-3" },
+		{ "SSB", "member: repair node cp-3!" },
+		{ "SBB", "member: repair node cp-2!; member: repair node cp-3!" },
 		{ "SSU", "node: -" },
 		{ "SSG", "node: -" },
 		{ "SS?", "node: -" },
@@ -82,11 +83,11 @@ static void test_members(void)
 		{ "SSSUD", "member: repair node cp-5; node: -" },
 		/* it is lost, and cannot come back */
 		{ "LDD", "quorum: restore --at last" },
-		{ "XDE", "quorum: restore --at last!" }, /* it may have stopped weeks ago */
+		{ "XDE", "quorum: restore --at last!" }, /* its data was not checked */
 		{ "LD", "quorum: restore --at last" },
 		{ "LLDDD", "quorum: restore --at last" },
 		{ "LDB", "quorum: restore --at last --without cp-3" },
-		{ "LGG", "quorum: restore --at last --without cp-2,cp-3" },
+		{ "LGG", "quorum: restore --at last --without cp-2,cp-3!" },
 		{ "D", "data: restore --at last!" },
 		{ "DDD", "data: restore --at last!" },
 		{ "CCC", "data: restore --at last!" },
@@ -213,10 +214,12 @@ static void test_files_come_before_the_data(void)
 	f.hosts[1].files.no_renewal = "the CA has expired";
 	EXPECT(&f, "files: -; certificates: -");
 	f = facts_of(arena, "LDD");
-	f.hosts[0].start_fault = "--force-new-cluster";
+	f.hosts[0].layers[LAYER_MANIFEST] =
+		(struct fault){ "no start", "--force-new-cluster", "fix it" };
 	EXPECT(&f, "start: -");
 	f = facts_of(arena, "SSX");
-	f.hosts[2].start_fault = "a port is taken";
+	f.hosts[2].layers[LAYER_MANIFEST] =
+		(struct fault){ "no start", "a port is taken", "fix it" };
 	EXPECT(&f, "start: -");
 }
 
@@ -226,9 +229,9 @@ static void test_objects(void)
 	f.lost = (struct lost_object){ "configmap/kubeadm-config", "kube-system", .all = "it" };
 	EXPECT(&f,
 	       "member: repair node cp-1; deleted: undelete --incident configmap/kubeadm-config -n "
-	       "kube-system; member: repair node cp-2");
+	       "kube-system!; member: repair node cp-2!");
 	f = facts_of(arena, "SSS");
-	f.lost = (struct lost_object){ "daemonset/kube-proxy", .all = "it", .is_optional = true };
+	f.lost = (struct lost_object){ "daemonset/kube-proxy", .all = "it" };
 	EXPECT(&f, "deleted: undelete --incident daemonset/kube-proxy!");
 	f.full = "reports";
 	f.write_fault = "database space exceeded";

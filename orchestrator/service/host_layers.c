@@ -36,7 +36,7 @@ static struct fault judge_disk(const struct line *l)
 static struct fault judge_clock(const struct line *l, int64_t ahead)
 {
 	if (llabs(ahead) <= CLOCK_OFFSET_MAX)
-		return (struct fault){ NULL };
+		return (struct fault){ .problem = NULL };
 	return (struct fault){ TEXT(l, "the clock is %s %s the local machine's",
 				    TIME_AGO((uint64_t)llabs(ahead), 0),
 				    ahead > 0 ? "ahead of" : "behind"),
@@ -48,7 +48,7 @@ static struct fault judge_clock(const struct line *l, int64_t ahead)
 static struct fault judge_name(const struct line *l)
 {
 	if (text_same(l->subject, l->state))
-		return (struct fault){ NULL };
+		return (struct fault){ .problem = NULL };
 	return (struct fault){
 		TEXT(l, "the host name is %s, but kubelet's certificate is for %s", l->subject,
 		     l->state),
@@ -61,7 +61,7 @@ static struct fault judge_name(const struct line *l)
 static struct fault judge_unit(const struct line *l)
 {
 	if (text_same(l->state, "active"))
-		return (struct fault){ NULL };
+		return (struct fault){ .problem = NULL };
 	if (text_same(l->state, "inactive"))
 		return (struct fault){ TEXT(l, "%s is stopped", l->subject), l->quotation,
 				       TEXT(l, "on that node: systemctl start %s", l->subject) };
@@ -95,7 +95,7 @@ static struct fault judge_pod(const struct line *l)
 			"fix what the evidence names.  Then, on that node: systemctl restart "
 			"kubelet"
 		};
-	return (struct fault){ NULL };
+	return (struct fault){ .problem = NULL };
 }
 
 static void keep_first(struct fault *kept, struct fault found)

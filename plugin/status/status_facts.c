@@ -88,7 +88,7 @@ static struct fault describe_controller(const struct status *s, size_t k)
 				     name, name)
 		};
 	if (!s->idle_leases[k])
-		return (struct fault){ NULL };
+		return (struct fault){ .problem = NULL };
 	return (struct fault){ arena_printf(s->arena, "no %s leads", name), s->idle_leases[k],
 			       arena_printf(s->arena,
 					    "its log is in /var/log/pods/kube-system_%s-*/.  It "

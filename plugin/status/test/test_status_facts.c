@@ -25,7 +25,7 @@ static void begin(struct arena *arena)
 							.peer_url = name,
 							.data_dir = "/var/lib/etcd" };
 		d.hosts[i] =
-			(struct host){ .node = { name, name },
+			(struct host){ .node = { .name = name, .address = name },
 				       .reached = true,
 				       .read = true,
 				       .answers = true,

@@ -55,6 +55,7 @@ enum err_cause {
 	CAUSE_BLANK,      /* a host has neither etcd nor any sign of a control plane */
 	CAUSE_NO_SPACE,   /* a disk is too full */
 	CAUSE_COMPACTED,  /* etcd no longer has that revision */
+	CAUSE_BEHIND,     /* the cache of the API server has not reached that revision */
 	CAUSE_UNREADABLE, /* the API server cannot decrypt or decode what is stored */
 	CAUSE_CONVERSION, /* the API server needs a conversion webhook, and that failed */
 	CAUSE_OUTDATED,   /* the cluster has changed since the plan was made */

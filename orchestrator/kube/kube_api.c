@@ -15,6 +15,8 @@ static enum err_cause find_cause(long status, const char *reason, const char *me
 		return CAUSE_MISSING;
 	if (text_same(reason, "Forbidden"))
 		return CAUSE_DENIED;
+	if (strstr(message, "Too large resource version"))
+		return CAUSE_BEHIND;
 	if (strstr(message, "conversion webhook for "))
 		return CAUSE_CONVERSION;
 	/* a timeout or an unreachable KMS provider is not the fault of what is stored */

@@ -74,7 +74,7 @@ static int explain_failure(const struct sample *s, const char **difference, stru
 			     (unsigned long long)s->stored.revision, OBJECTS_MAX);
 	struct err why = ERR_INIT;
 
-	if (strstr(err->text, "Too large resource version")) {
+	if (err->cause == CAUSE_BEHIND) {
 		*difference = arena_printf(s->arena, "it does not get the newest %s: %s",
 					   s->resource, err->text);
 		*err = ERR_INIT;

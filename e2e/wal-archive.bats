@@ -368,3 +368,10 @@ is_purged() { ! compgen -G "$NODE/etcd-data/member/wal/000000000000000[01]-*"; }
 	stop
 	await_metric wal_healthy 0
 }
+
+@test "an archiver that is stopped ships the last acknowledged write" {
+	ship
+	put last
+	stop
+	is_stored last
+}

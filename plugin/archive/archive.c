@@ -191,6 +191,7 @@ static void run_and_ship(struct attempt *attempt, size_t member, node_fn *job, s
 	else if (err->code && !attempt->store_failed && err->code != ERR_STORE)
 		err_in(err, "%s", d->hosts[member].node.name);
 	fleet_forget_cancel(d->fleet);
+	attempt->follower.is_stopping = err->code == ERR_CANCELLED;
 	if (!fleet_run_on(d->fleet, member, job_ship, attempt, &why))
 		return;
 	attempt->store_failed = true;

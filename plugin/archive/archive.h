@@ -132,6 +132,7 @@ struct follower {
 	uint64_t checkpoint_index;
 	uint64_t next_checkpoint_ms; /* when the next one is due; 0: now */
 	bool cannot_continue;        /* it failed because this WAL does not continue the store's */
+	bool is_stopping; /* follower_ship() first reads on to the last acknowledged write */
 };
 
 /* Opens the member's WAL and reads its key.  Release the follower even on failure. */

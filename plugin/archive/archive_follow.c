@@ -185,14 +185,6 @@ static int ship_segment(struct follower *f, struct err *err)
 	return 0;
 }
 
-int follower_ship(struct follower *f, struct err *err)
-{
-	if (ship_segment(f, err))
-		return -1;
-	merge_finish(f);
-	return 0;
-}
-
 static bool write_matters(void *arg, const struct wal_write *write)
 {
 	const struct follower *f = arg;
@@ -296,6 +288,20 @@ static int ask_for_commit(struct follower *f, unsigned *stuck, struct err *err)
 		return -1;
 	*stuck = any || (f->entries.len && status.raft_index == f->segment.last) ? 0 : *stuck + 1;
 	return *stuck < STUCK_LOOKS ? 0 : cannot_continue(f, "does not go on from", err);
+}
+
+int follower_ship(struct follower *f, struct err *err)
+{
+	struct err why = ERR_INIT;
+	unsigned stuck = 0;
+
+	if (f->is_stopping && f->entries.len && !f->cannot_continue &&
+	    (take_entries(f, &why) < 0 || ask_for_commit(f, &stuck, &why)))
+		log_warning("the last writes may not be stored: %s", why.text);
+	if (ship_segment(f, err))
+		return -1;
+	merge_finish(f);
+	return 0;
 }
 
 int follower_run(struct follower *f, struct err *err)

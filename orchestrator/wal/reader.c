@@ -21,6 +21,9 @@ enum {
 	CHUNK_LOCAL = 256 * 1024,
 	CHUNK_FROM_NODE = 4 * 1024 * 1024,
 	OVERLAP = 64, /* bytes that are read again, to see that the file is still the same */
+	FILE_SIZE = 64 * 1024 * 1024,
+	TAIL_MIN = 128 * 1024,
+	TAIL_MAX = 8 * 1024 * 1024,
 	WAITING_MAX = 512 * 1024 * 1024,
 };
 
@@ -371,6 +374,70 @@ static void reader_seek(struct wal_source *source, uint64_t index)
 	if (index < r->next || !r->directory.count || file_for(r, index).seq != r->file.seq)
 		r->placed = false;
 	r->next = index;
+}
+
+/* Where the zeros at a file's end begin, roughly.  A wrong guess only makes us read more. */
+static int guess_end(const struct reader *r, struct wal_file file, uint64_t *end, struct err *err)
+{
+	static const char zeros[OVERLAP];
+
+	*end = FILE_SIZE;
+	for (uint64_t data = 0, at = TAIL_MIN; *end - data > TAIL_MIN;
+	     at = (data + *end) / 16 * 8) {
+		scoped(buf) struct buf sample = BUF_SECRET(sizeof(zeros));
+		if (wal_directory_read(&r->directory, file, at, sample.max, &sample, err))
+			return -1;
+		*(memcmp(buf_str(&sample), zeros, sample.len) == 0 ? end : &data) = at;
+	}
+	return 0;
+}
+
+/*
+ * Finds a frame in the chunk, with an entry up to `index`, from which the checksums fit to the
+ * chunk's end.  That entry has replaced all later ones, so nothing before it matters.
+ */
+static bool find_frame(struct reader *r, uint64_t index)
+{
+	uint32_t crc = 0;
+	bool is_chained = false;
+
+	r->used = 0;
+	for (size_t at = OVERLAP; at < r->chunk.len;) {
+		struct wal_record record;
+		const uint32_t before = crc;
+		const enum wal_frame frame =
+			wal_record_read(r->chunk.data + at, r->chunk.len - at, &crc, &record);
+		if (is_chained && (frame == WAL_END || frame == WAL_SHORT))
+			break;
+		is_chained = frame == WAL_INTACT;
+		if (!is_chained) {
+			r->used = 0;
+		} else if (!r->used && record.type == WAL_ENTRY && record.numbers[3] <= index) {
+			r->used = at;
+			r->crc = before;
+		}
+		crc = record.crc;
+		at += record.type ? record.size : 8;
+	}
+	return r->used;
+}
+
+int wal_reader_skip_to(struct wal_reader *reader, uint64_t index, struct err *err)
+{
+	struct reader *r = (struct reader *)reader;
+	uint64_t end;
+
+	r->file = file_for(r, index);
+	if (guess_end(r, r->file, &end, err))
+		return -1;
+	for (size_t len = 2 * TAIL_MIN; len < end && len <= TAIL_MAX && !r->placed; len *= 4) {
+		r->chunk.len = 0;
+		if (wal_directory_read(&r->directory, r->file, end - len, len, &r->chunk, err))
+			return -1;
+		r->placed = find_frame(r, index);
+		r->offset = end - len + r->used;
+	}
+	return 0;
 }
 
 static void reader_free(struct wal_source *source)

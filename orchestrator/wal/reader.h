@@ -30,6 +30,12 @@ struct wal_reader {
 struct wal_reader *wal_reader_open(struct node *node, const char *directory, struct err *err);
 
 /*
+ * Before the first next(): skips most of what lies before that entry, unread and so unchecked.
+ * This pays for one of the last entries, as a file has 64 MB.  -1: FILE or the node's error.
+ */
+int wal_reader_skip_to(struct wal_reader *reader, uint64_t index, struct err *err);
+
+/*
  * After next() has returned 0: the entry of that index among the last ones, which this member has
  * stored but not marked as committed.  It may never have happened.  The mark lags: in a quiet
  * cluster the last acknowledged write is here.  False: there is none.  Valid until the next next().

@@ -26,6 +26,7 @@ enum wal_frame wal_record_read(const void *data, size_t len, uint32_t *crc, stru
 
 	const struct bolt_slice bytes = record.bytes[3];
 	out->type = record.number[1];
+	out->crc = (uint32_t)record.number[2];
 	const uint32_t sum = out->type == WAL_CRC && !*crc ? (uint32_t)record.number[2]
 							   : crc32c(*crc, bytes.data, bytes.len);
 	if (sum != record.number[2] || out->type < WAL_METADATA || out->type > WAL_SNAPSHOT ||

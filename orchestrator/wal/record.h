@@ -24,7 +24,8 @@ struct wal_record {
 	uint64_t numbers[4]; /* of its data, by field number; 0: left out */
 	const uint8_t *data; /* field 4 of its data */
 	size_t len;
-	size_t size; /* of the frame in bytes; set with WAL_SHORT too */
+	uint32_t crc; /* as the record has it; set with `type`, also if it does not fit */
+	size_t size;  /* of the frame in bytes; set with WAL_SHORT too */
 };
 
 enum wal_frame {

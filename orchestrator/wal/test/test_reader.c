@@ -248,10 +248,36 @@ static void test_seek_with_large_entries_on_a_node(void)
 	CHECK(!wal_reader_open(&node, "/nowhere", &err) && err.cause == CAUSE_MISSING);
 }
 
-TESTS(TEST(test_only_what_is_committed), TEST(test_an_entry_replaces_all_after_it),
-      TEST(test_deposed_leader), TEST(test_its_own_snapshot_drops_nothing),
-      TEST(test_lost_file_or_end_of_file), TEST(test_torn_end_is_read_again),
-      TEST(test_damage_is_no_end), TEST(test_zeros_are_no_end_if_records_follow),
-      TEST(test_no_bit_makes_a_wrong_entry), TEST(test_a_committed_entry_never_changes),
-      TEST(test_purged_while_paused), TEST(test_replaced_while_followed),
-      TEST(test_seek_with_large_entries_on_a_node))
+/* Damage near the start shows whether that part was read. */
+static void test_the_end_is_found_without_the_start(void)
+{
+	struct made_wal wal = made_new(1, CLUSTER);
+	struct wal_entry entry;
+
+	for (int i = 0; i < 600; i++)
+		made_entry(&wal, 1, put("k", text(arena_printf(made(), "%0*d", 2000 + i, i))));
+	made_commit(&wal, 590);
+	made_entries(&wal, 2, 598, 599);
+	made_commit(&wal, 598);
+	flip_bit(wal.path, 5000, 1);
+	for (uint64_t index = 598; index > 300; index -= 33) {
+		scoped(wal_reader) struct wal_reader *reader = made_open(&wal);
+		reader->source.seek(&reader->source, index);
+		CHECK_INT(wal_reader_skip_to(reader, index, NO_ERR), 0);
+		const char *got = rest(reader);
+		CHECK_INT(strtoull(got, NULL, 10), index);
+		CHECK(text_ends(got, "598:2") && wal_reader_pending(reader, 599, &entry));
+		CHECK_INT(wal_reader_last_pending(reader), 599);
+	}
+	scoped(wal_reader) struct wal_reader *reader = made_open(&wal);
+	CHECK_INT(wal_reader_skip_to(reader, 2, NO_ERR), 0);
+	CHECK_HAS(rest(reader), "!");
+}
+
+TESTS(TEST(test_the_end_is_found_without_the_start), TEST(test_only_what_is_committed),
+      TEST(test_an_entry_replaces_all_after_it), TEST(test_deposed_leader),
+      TEST(test_its_own_snapshot_drops_nothing), TEST(test_lost_file_or_end_of_file),
+      TEST(test_torn_end_is_read_again), TEST(test_damage_is_no_end),
+      TEST(test_zeros_are_no_end_if_records_follow), TEST(test_no_bit_makes_a_wrong_entry),
+      TEST(test_a_committed_entry_never_changes), TEST(test_purged_while_paused),
+      TEST(test_replaced_while_followed), TEST(test_seek_with_large_entries_on_a_node))

@@ -90,3 +90,18 @@ build_of() {
 	fi
 	echo "$directory/build/kubectl-etcd_backup"
 }
+
+# The laptop is a container on the nodes' network.  Only its network namespace is used.
+start_laptop() {
+	local peer tbf=(root tbf rate "$RATE" burst 64kb latency 50ms)
+	docker run -d --name laptop --network kind --entrypoint sleep \
+		"$(docker inspect -f '{{.Config.Image}}' "$FIRST_NODE")" infinity >/dev/null
+	LAPTOP=$(docker inspect -f '{{.State.Pid}}' laptop)
+	peer=$(ip -o link |
+		sed -n "s/^$(docker exec laptop cat /sys/class/net/eth0/iflink): \([^@]*\).*/\1/p")
+	tc qdisc add dev "$peer" "${tbf[@]}"
+	nsenter -n -t "$LAPTOP" tc qdisc add dev eth0 "${tbf[@]}"
+	sed "s|server: .*|server: https://$(address_of "$FIRST_NODE"):6443|" "$KUBECONFIG" \
+		>"$work/kubeconfig"
+}
+line_bytes() { awk '$1 == "eth0:" { printf "%.0f\n", $2 + $10 }' "/proc/$LAPTOP/net/dev"; }

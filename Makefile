@@ -57,7 +57,7 @@ E2E_SRC    := $(wildcard $(patsubst %,e2e/programs/%/*.c,sshd s3 azure age repor
 PLAY_TESTS := $(wildcard orchestrator/play/test/test_*.c orchestrator/steps/test/test_*.c)
 FAKES      := $(filter-out $(PLAY_TESTS),$(wildcard orchestrator/play/test/*.c))
 FAKE_TIME  := $(foreach f,now_ms deadline_in deadline_sooner ms_until now_unix probe_pause fleet_each fleet_run \
-              journal_add _exit grpc_unary,-Wl,--wrap=$(f))
+              journal_add _exit grpc_unary database_file_info,-Wl,--wrap=$(f))
 NODE_SCRIPTS := $(wildcard orchestrator/node/scripts/*.sh)
 PLAYBOOKS  := $(wildcard playbooks/*.yaml)
 
@@ -405,6 +405,7 @@ bench: deps all
 	$(call build,$(ETCD))
 	e2e/bench/against $(BUILD)/kubectl-etcd_backup $(BASE) $(RELEASED)
 	e2e/bench/disaster $(BUILD)/kubectl-etcd_backup 6b84f822
+	e2e/bench/quorum $(BUILD)/kubectl-etcd_backup f763618d
 	e2e/bench/diagnosis $(BUILD)/kubectl-etcd_backup
 	e2e/bench/slow-link $(BUILD)/kubectl-etcd_backup $(BASE)
 	e2e/bench/run $(BUILD)/kubectl-etcd_backup

@@ -31,6 +31,8 @@ zero_wal() {
 }
 
 @test "a member with other data is outvoted; without a majority, the keys are shown" {
+	run -1 on_members repair quorum --yes
+	assert_line 'error: etcd has its quorum'
 	change_price 1
 	findings
 	assert_json 'length == 1 and .[0].risk == null and (.[0].remedy | test("repair node cp-1"))'
@@ -65,7 +67,7 @@ zero_wal() {
 	done
 	findings
 	assert_json '.[0].evidence[1] | test("cp-2: .*data is damaged")'
-	assert_json '.[0].remedy | test("restore --at last")'
+	assert_json '.[0].remedy | test("repair quorum")'
 
 	sed -i '$c echo Permission denied >&2; exit 1' "$MEMBERS"/[23]/bin/head
 	findings
@@ -78,7 +80,7 @@ zero_wal() {
 	member_start 1
 	wait_for 60 "an election" grep -q 'starting a new election' "$MEMBERS/1/etcd.log"
 	findings
-	assert_json '.[0].risk == null and (.[0].remedy | test("restore --at last"))'
+	assert_json '.[0].risk == null and (.[0].remedy | test("repair quorum"))'
 
 	rm -r "$MEMBERS"/[23]/etcd-data/member
 	run -1 on_members recover --yes
@@ -93,4 +95,7 @@ zero_wal() {
 	zero_wal 2 3
 	findings
 	assert_json '.[0].risk | test("but cp-. had got . entries further")'
+	assert_json '.[0].remedy | test("restore --at last")'
+	run -1 on_members repair quorum --yes
+	assert_output --regexp 'entries further.*no member can safely go on alone'
 }

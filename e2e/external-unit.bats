@@ -108,3 +108,13 @@ assert_as_installed() {
 	wait_for 60 "the API servers" api_ready
 	assert_as_installed
 }
+
+# bats test_tags=long
+@test "a lost quorum comes back from the survivor" {
+	put_configmap unit later
+	damage_wal "$FIRST_NODE" "$SECOND_NODE"
+	run -0 on_nodes repair quorum --yes
+	wait_for 60 "the API servers" api_ready
+	assert_equal "$(configmap unit)" later
+	assert_as_installed
+}

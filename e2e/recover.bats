@@ -93,7 +93,8 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 	run -3 plugin status
 	assert_count 2 '^alarm .*data is damaged'
 	ANSWERS=kind-$CLUSTER run -0 play 'Type this' 1
-	assert_recovered 'restore --at last'
+	assert_recovered 'repair quorum'
+	assert_output --regexp 'NO REDUNDANCY.*is a member again.*is a member again'
 	refute_output --partial 'etcd-backup rollback'
 	# a kubelet that has never seen the API would not report its pods
 	assert_not_equal "$(on "$SECOND_NODE" 'systemctl show kubelet -P MainPID')" "$kubelet"
@@ -120,12 +121,12 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 }
 
 # bats test_tags=long
-@test "what was deleted before a restore comes back from the old WAL" {
+@test "what was deleted before a repair comes back from the old WAL" {
 	put_configmap settings before
 	delete configmap/settings
 	damage_wal "$SECOND_NODE" "$THIRD_NODE"
 	run -0 plugin recover --yes
-	assert_recovered 'restore --at last'
+	assert_recovered 'repair quorum'
 	run -0 plugin undelete configmap/settings --yes
 	assert_output --partial 'snapshot and WAL'
 }
@@ -213,11 +214,11 @@ has_started_empty() { on_nodes discover | grep ' leader '; }
 }
 
 # bats test_tags=long
-@test "one node is reset and another is damaged: a restore without the first, and its replace" {
+@test "one node is reset and another is damaged: the quorum is back without the first" {
 	reset_node "$THIRD_NODE"
 	damage_wal "$SECOND_NODE"
 	run -0 agree_to_recover
-	assert_recovered 'restore --at last' "repair node $THIRD_NODE"
+	assert_recovered 'repair quorum' "repair node $THIRD_NODE"
 }
 
 # bats test_tags=long

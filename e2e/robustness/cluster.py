@@ -160,11 +160,12 @@ class Cluster:
         for node in self.nodes:
             wait_until(f"{node.name} serves", node.serves)
 
-    def kill(self):
-        """Kills all members, when they have caught up and have written their databases."""
+    def kill(self, commits=True):
+        """Kills all members when they have caught up.  commits: and have written their databases."""
         for node in self.running():
             wait_until(f"{node.name} serves", node.serves)
-            node.call("maintenance/hash")  # commits the database
+            if commits:
+                node.call("maintenance/hash")
         for node in self.nodes:
             node.kill()
 

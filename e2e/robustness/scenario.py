@@ -17,7 +17,7 @@ INCIDENTS = {"save": 3, "archive": 5, "crash": 2, "power_cut": 2, "out_of_space"
              "slow_webhook": 1, "lease_from_the_future": 1, "restore": 1,
              "restore_and_roll_back": 1, "restore_twice": 1}
 DISASTERS = {"nothing": 3, "kill_etcd": 1, "lose_databases": 2, "lose_one_node": 1,
-             "lose_all_nodes": 4, "zeros_in_wal": 2, "flipped_bit_in_wal": 1}
+             "lose_all_nodes": 4, "zeros_in_wal": 2, "flipped_bit_in_wal": 1, "lose_quorum": 2}
 STORE_FAULTS = {"nothing": 6, "damage_newest_snapshot": 1, "damage_segment": 1, "lose_segment": 1,
                 "forbid_segment": 1, "store_is_busy": 1}
 
@@ -198,6 +198,13 @@ class Scenario:
         self.cluster.kill()
         self.cluster.lose_data([self.random.choice(self.cluster.nodes)])
         self.nodes_have_wal = len(self.cluster.nodes) > 1
+
+    def lose_quorum(self):
+        """Only the survivor's WAL has the last write, and it is not yet marked as committed."""
+        survivor = self.random.choice(self.cluster.nodes)
+        self.client.put(b"/registry/secrets/shop/last", 10)
+        self.cluster.kill(commits=False)
+        self.cluster.lose_data([node for node in self.cluster.nodes if node is not survivor])
 
     def lose_all_nodes(self):
         self.cluster.kill()

@@ -98,33 +98,59 @@ static void note_data(struct host *host, const struct err *why)
 	host->data_detail = arena_strdup(host->arena, why->text);
 }
 
-static int examine_wal(struct node *node, void *arg, struct err *err)
+static void examine_stopped(struct host *host, const struct member *m)
 {
-	const struct examination *e = arg;
-	struct host *host = &e->d->hosts[node->index];
-	const struct member *m = &e->d->cluster.members[node->index];
+	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
+	const struct service etcd = service_etcd(&host->node, m);
+	struct err why = ERR_INIT;
 	struct service_end end;
 	uint64_t member_id;
 
-	if (!host->read || host->status.leader || host->unfinished_run) /* a run moves the data */
-		return 0;
-	host->history = member_history_end(node, m, e->prefix, err);
-	if (host->history.is_cut_short)
-		note_data(host, err);
-	else if (host->history.stored && host->history.stored < host->history.applied)
-		host->data_detail = "its WAL ends before the last entry of its database";
-	if (host->answers)
-		return 0;
-	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
-	const struct service etcd = service_etcd(node, m);
-	if (probe_wal_ids(node, wal, deadline_in(ASK_MS), &member_id, &host->cluster_id, err)) {
-		note_data(host, err);
-		if (err->cause == CAUSE_MISSING)
+	if (probe_wal_ids(&host->node, wal, deadline_in(ASK_MS), &member_id, &host->cluster_id,
+			  &why)) {
+		note_data(host, &why);
+		if (why.cause == CAUSE_MISSING)
 			host->data_fault = "missing";
 	}
 	if (!host->data_fault && service_last_end(&etcd, NULL, deadline_in(ASK_MS), &end) &&
 	    end.line[0])
 		host->last_words = arena_strdup(host->arena, end.line);
+}
+
+/*
+ * A member that has restarted serves no client until it has a quorum.  But it opens its port for
+ * metrics once it has walked all pages, and read all keys and its WAL (server/embed/etcd.go).
+ */
+static bool has_loaded_data(struct host *host, const struct member *m)
+{
+	const unsigned ports[] = { url_port(m->metrics_url), 0 };
+	unsigned open = 0;
+	bool is_held = false;
+
+	return ports[0] && !host->last_words &&
+	       !probe_listening(&host->node, NULL, ports, deadline_in(ASK_MS), &open, NO_ERR) &&
+	       open && !probe_db_held(&host->node, m, deadline_in(ASK_MS), &is_held, NO_ERR) &&
+	       is_held;
+}
+
+static int examine_wal(struct node *node, void *arg, struct err *err)
+{
+	const struct examination *e = arg;
+	struct host *host = &e->d->hosts[node->index];
+	const struct member *m = &e->d->cluster.members[node->index];
+
+	if (!host->read || host->status.leader || host->unfinished_run) /* a run moves the data */
+		return 0;
+	if (!host->answers)
+		examine_stopped(host, m);
+	const bool is_stopped = member_state(host) == MEMBER_STOPPED;
+	const bool has_loaded = is_stopped && has_loaded_data(host, m);
+	host->history = member_history_end(node, m, e->prefix, !is_stopped || has_loaded, err);
+	if (host->history.is_cut_short)
+		note_data(host, err);
+	else if (host->history.stored && host->history.stored < host->history.applied)
+		host->data_detail = "its WAL ends before the last entry of its database";
+	host->data_is_sound = has_loaded && !host->data_detail;
 	return 0;
 }
 
@@ -166,7 +192,8 @@ void cluster_examine_silent(struct discovery *d, uint64_t size_max)
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		struct host *host = &d->hosts[i];
 		struct err why = ERR_INIT;
-		if (member_state(host) != MEMBER_STOPPED || host->unfinished_run)
+		if (member_state(host) != MEMBER_STOPPED || host->unfinished_run ||
+		    host->data_is_sound)
 			continue;
 		if (check_database(d, i, size_max, &why))
 			note_data(host, &why);

@@ -87,7 +87,7 @@ struct host {
 	const char *data_fault;  /* "damaged" or "missing"; NULL: no fault was found */
 	const char *last_words;  /* the fatal line of an etcd that has ended; NULL: none */
 	const char *data_detail; /* where the damage is, or why the data was not checked; or NULL */
-	/* all pages of its database, and its WAL from there on, were read */
+	/* all pages of its database, and its WAL from there on, were read by us or by etcd */
 	bool data_is_sound;
 	struct history_end history; /* also of a member without a leader */
 	/* of a member that serves, see cluster_compare_members() */

@@ -30,6 +30,8 @@ static struct wal_reader *open_at(struct node *node, const struct member *member
 
 static void note_stored(struct history_end *end, const struct wal_entry *entry)
 {
+	if (entry->index == end->applied)
+		end->applied_entry = wal_mark_of(entry);
 	end->stored = entry->index;
 	end->term = entry->term > end->term ? entry->term : end->term;
 }
@@ -59,7 +61,7 @@ static int read_last(struct wal_reader *reader, const struct bolt_info *applied,
 }
 
 struct history_end member_history_end(struct node *node, const struct member *member,
-				      const char *prefix, struct err *err)
+				      const char *prefix, bool only_end, struct err *err)
 {
 	scoped(mem) char *path = mem_printf("%s/member/snap/db", member->data_dir);
 	struct database_file file = { .node = node, .path = path };
@@ -70,10 +72,12 @@ struct history_end member_history_end(struct node *node, const struct member *me
 	struct history_end end = { .revision = info.revision,
 				   .written_at = file.written_at,
 				   .applied = info.consistent_index,
+				   .db_size = info.db_size,
 				   .term = info.term };
 	scoped(reader) struct wal_reader *reader =
 		open_at(node, member, end.applied > LEAD ? end.applied - LEAD : 0, err);
-	if (!reader || read_last(reader, &info, prefix, &end, err)) {
+	if (!reader || (only_end && wal_reader_skip_to(reader, end.applied, err)) ||
+	    read_last(reader, &info, prefix, &end, err)) {
 		log_at(1, "%s: %s", node->name, err->text);
 		end.is_cut_short = true;
 	}

@@ -16,8 +16,10 @@ struct history_end {
 	uint64_t revision;    /* of the database */
 	uint64_t written_at;  /* of the database; unix seconds */
 	uint64_t applied;     /* the index of the last entry in the database */
-	uint64_t stored;      /* that of the last entry in the WAL, committed or not */
-	uint64_t term;        /* of the later of these two entries */
+	struct wal_mark applied_entry; /* that entry in the WAL; index 0: it was not found */
+	uint64_t db_size;              /* bytes */
+	uint64_t stored;               /* that of the last entry in the WAL, committed or not */
+	uint64_t term;                 /* of the later of these two entries */
 	/* the time of the WAL's last entries, by their Leases; unix seconds */
 	uint64_t renewed_at;
 };
@@ -30,10 +32,11 @@ enum history_relation {
 
 /*
  * Reads a few pages of the member's database, and its WAL from there on.  etcd need not run.
- * `prefix` is that of Kubernetes' keys.  If the WAL is cut short, *err says why.
+ * `prefix` is that of Kubernetes' keys.  With `only_end`, the start of the last WAL file is not
+ * checked.  If the WAL is cut short, *err says why.
  */
 struct history_end member_history_end(struct node *node, const struct member *member,
-				      const char *prefix, struct err *err);
+				      const char *prefix, bool only_end, struct err *err);
 
 /*
  * Whether the member's WAL is the one whose entry `index` had been applied at a time (unix seconds)

@@ -46,6 +46,12 @@ static inline bool member_runs(const struct host *host)
 	return host->answers;
 }
 
+/* Whether the host has an API server that does not depend on one member alone. */
+static inline bool host_uses_several_members(const struct host *host)
+{
+	return host->has_api && host->api.etcd_servers && strchr(host->api.etcd_servers, ',');
+}
+
 /* Whether the member answers, has a leader, and has not lost Kubernetes' data. */
 bool member_serves(const struct host *found);
 

@@ -20,6 +20,9 @@ static const struct run_type types[] = {
 	{ "rebuild", .on_blank_hosts = true, .done = "rebuilt",
 	  .undone = "the hosts are blank again",
 	  .next = "Save a new snapshot now: the saved files name the old hosts." },
+	{ "repair-quorum", .done = "brought the quorum back with",
+	  .undone = "the member has its old data.  If this repair fails again, restore --at last "
+		    "checks every page, and can start from a snapshot" },
 	{ "repair-node", REPLACES, .undone = "the node is not replaced" },
 	{ "repair-blank", REPLACES, .on_blank_hosts = true, .undone = "the host is blank again" },
 	{ "repair-files", .spares_cluster = true, .done = "put back the files of" },

@@ -74,6 +74,7 @@ static const struct field {
 	FIELD("catchUpCRC", NUMBER_32, catch_up_after.crc),
 	FIELD("catchUpClusterID", ID, catch_up_timeline),
 	FIELD("join", TREE, join),
+	FIELD("survivor", TREE, survivor),
 	FIELD("alone", BOOL, alone),
 	FIELD("partial", BOOL, partial),
 	FIELD("newFiles", BOOL, new_files),

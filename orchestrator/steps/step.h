@@ -171,6 +171,12 @@ struct play_ctx {
 	bool new_files;
 	const struct play_repair *repair;
 	const struct tree *join; /* whom the run's one member joins, see join.h; NULL: nobody */
+	/*
+	 * The run's one member starts from its own database, and not from a snapshot; NULL: no.  A
+	 * map of `lastIndex` (of its WAL), `nodes` (all hosts of the cluster, as --nodes takes
+	 * them) and `others` (the client URLs of the other members, by node).
+	 */
+	const struct tree *survivor;
 	bool alone;   /* the run has one host, and the cluster's other hosts know nothing of it */
 	bool partial; /* it is on only some hosts, which may lack manifests or have another CA */
 	const struct tree *ignored_checks; /* a map with a key for each; NULL: none */
@@ -309,7 +315,7 @@ int probe_check_ids(struct node *node, const struct play_ctx *ctx, const char *w
 		    uint64_t deadline, struct err *err);
 
 /* step_catch_up.c */
-step_fn step_read_wal, step_read_wal_end, step_append_wal, step_note_revision;
+step_fn step_read_wal, step_read_wal_end, step_append_wal, step_note_revision, step_check_survivor;
 int evaluate_read_wal(const struct play_ctx *, struct err *);
 
 /* step_stop_start.c */
@@ -327,7 +333,7 @@ int services_ensure_stopped(struct node *node, const struct play_ctx *ctx, uint6
 			    struct err *err);
 
 /* step_etcd.c */
-step_fn step_wait_etcd, step_wait_old_etcd, step_compare_etcd;
+step_fn step_wait_etcd, step_wait_old_etcd, step_wait_survivor, step_compare_etcd;
 /*
  * The loop of these: waits until the member has the expected ids, voters and a leader, and passes
  * `check` (NULL: nothing more).  gave_up is asked after each failure; true ends the wait with err.

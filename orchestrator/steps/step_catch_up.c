@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "etcd/proto.h"
+#include "snapshot/database_copy.h"
 #include "steps/paths.h"
 #include "steps/swap_data.h"
 #include "wal/directory.h"
@@ -91,6 +92,8 @@ int catch_up_choose(const struct wal_reach reach[], size_t count, struct catch_u
 
 static int hint_again(const struct play_ctx *ctx, struct err *err)
 {
+	if (ctx->survivor)
+		return err_hint(err, "for a new plan: kubectl etcd-backup recover");
 	return err_hint(err,
 			"run the restore again.  To do without what was written after its plan, "
 			"change --at last to --at %llu",
@@ -208,7 +211,7 @@ static int open_wal(struct node *node, const struct play_ctx *ctx, uint64_t dead
 		return give_up_wal(node, own, err);
 	}
 	own->reader->source.seek(&own->reader->source, ctx->catch_up_after.index);
-	return 0;
+	return ctx->survivor ? wal_reader_skip_to(own->reader, ctx->catch_up_after.index, err) : 0;
 }
 
 static int read_wal(struct node *node, const struct play_ctx *ctx, bool with_pending,
@@ -241,7 +244,12 @@ int evaluate_read_wal(const struct play_ctx *ctx, struct err *err)
 {
 	struct catch_up_choice choice;
 
-	return is_done(ctx) ? 0 : choose(ctx, &choice, err);
+	if (is_done(ctx))
+		return 0;
+	if (ctx->nodes[0].catch_up->reach.last.index >= tree_number(ctx->survivor, "lastIndex"))
+		return choose(ctx, &choice, err);
+	err_set(err, ERR_UNSAFE, "the survivor's WAL cannot be read as far as in the plan");
+	return hint_again(ctx, err);
 }
 
 /* Finds the end of what the restore tool has written. */
@@ -395,6 +403,46 @@ int step_note_revision(struct node *node, const struct play_ctx *ctx, uint64_t d
 		return catch_up_read_revision(node, ctx, deadline, err);
 	self->last_revision = status.revision;
 	return write_revision(node, ctx, deadline, err);
+}
+
+/* A member that has started empty has a leader, too, but not the data. */
+static int check_others_are_down(struct node *node, const struct play_ctx *ctx, struct err *err)
+{
+	struct member other = *play_node(ctx, node)->member;
+	struct etcd_status status;
+
+	other.listen_client = NULL;
+	for (const struct tree *at = tree_first(ctx->survivor, "others"); at; at = at->next) {
+		other.client_url = tree_text(at);
+		if (other.client_url && !ask_status(node, &other, &status, NO_ERR) &&
+		    status.leader && status.revision >= ctx->snapshot_revision) {
+			err_set(err, ERR_UNSAFE,
+				"%s serves again, so a second cluster must not start", at->key);
+			return hint_again(ctx, err);
+		}
+	}
+	return 0;
+}
+
+/* Days may lie between the plan and a resume. */
+int step_check_survivor(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			struct err *err)
+{
+	scoped(mem) char *path =
+		mem_printf("%s/member/snap/db", play_node(ctx, node)->member->data_dir);
+	struct database_file file = { .node = node, .path = path };
+	struct bolt_info info;
+	bool in_place;
+
+	if (check_others_are_down(node, ctx, err) ||
+	    swap_data_is_undone(node, ctx, deadline, &in_place, err) ||
+	    (in_place && database_file_info(&file, &info, err)))
+		return -1;
+	if (!in_place || (info.consistent_index == ctx->catch_up_after.index &&
+			  info.revision == ctx->snapshot_revision))
+		return 0;
+	err_set(err, ERR_UNSAFE, "its database has applied more entries since the plan");
+	return hint_again(ctx, err);
 }
 
 uint64_t catch_up_last_revision(const struct play_ctx *ctx, size_t members)

@@ -104,7 +104,7 @@ static uint64_t needed_space(const struct node *node, const struct play_ctx *ctx
 
 	if (resumed)
 		return need;
-	need += 2 * ctx->snapshot_size;
+	need += ctx->survivor ? ctx->db_size : 2 * ctx->snapshot_size;
 	if (build_defragments(ctx, play_node(ctx, node)->member)) /* defrag makes a copy */
 		need += ctx->snapshot_in_use;
 	return need;

@@ -184,6 +184,21 @@ int step_wait_old_etcd(struct node *node, const struct play_ctx *ctx, uint64_t d
 	return wait_service(node, ctx, NULL, deadline, err);
 }
 
+static int has_last_revision(struct etcd_client *client, struct play_node *self,
+			     const struct play_ctx *ctx, const struct etcd_status *status,
+			     uint64_t deadline, struct err *err)
+{
+	(void)client, (void)self, (void)deadline;
+	return catch_up_check(ctx, status->revision, err);
+}
+
+/* No hash is known to compare with, and HashKV would read all of the database. */
+int step_wait_survivor(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		       struct err *err)
+{
+	return wait_service(node, ctx, has_last_revision, deadline, err);
+}
+
 /* A member that refused HashKV or was left out has no hash. */
 static bool has_hash(const struct play_node *node)
 {

@@ -28,14 +28,15 @@ static void args_add(struct args *args, const char *word, const char *value)
 	args->list[args->count] = NULL;
 }
 
-/* The tool, at the lowest priority: the live etcd on the node comes first. */
-static struct args tool_args(const struct node *node, const char *tool)
+/* The tool, at the lowest priority if there may be a live etcd on the node. */
+static struct args tool_args(const struct node *node, bool yields, const char *tool)
 {
 	struct args args = { .count = 0 };
 
-	if (node->ionice)
+	if (yields && node->ionice)
 		args_add(&args, "ionice", "-c3");
-	args_add(&args, "nice", "-n19");
+	if (yields)
+		args_add(&args, "nice", "-n19");
 	args_add(&args, tool, NULL);
 	return args;
 }
@@ -75,12 +76,14 @@ static int restore_snapshot(struct node *node, const struct play_ctx *ctx, const
 {
 	const struct member *member = play_node(ctx, node)->member;
 	scoped(mem) char *tool = restore_tool_path(ctx, play_node(ctx, node));
-	scoped(mem) char *file = path_beside(ctx->run, member->data_dir, "snapshot", "snapshot.db");
+	scoped(mem) char *file =
+		ctx->survivor ? mem_printf("%s/member/snap/db", member->data_dir)
+			      : path_beside(ctx->run, member->data_dir, "snapshot", "snapshot.db");
 	scoped(mem) char *bump = mem_printf("%llu", (unsigned long long)ctx->bump_revision);
-	struct args restore = tool_args(node, tool), defrag = restore;
+	struct args restore = tool_args(node, !ctx->survivor, tool), defrag = restore;
 
 	args_add(&restore, "snapshot", "restore");
-	args_add(&restore, file, NULL);
+	args_add(&restore, file, ctx->survivor ? "--skip-hash-check" : NULL);
 	args_add(&restore, "--name", member->name);
 	args_add(&restore, "--data-dir", staged);
 	if (wal_staged)

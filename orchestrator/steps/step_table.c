@@ -4,6 +4,7 @@
 #include "steps/step.h"
 
 #include "steps/join.h"
+#include "steps/restore_tool.h"
 
 #define SECONDS(n) ((uint64_t)(n)*1000)
 
@@ -222,6 +223,19 @@ const struct step_type step_types[] = {
 	  SECONDS(600), .run = step_promote_learner, .serves = true },
 	{ "compare-member", NULL, "checking that the new member votes, and has the leader's data",
 	  STEP_READS, SECONDS(120), SECONDS(1800), .run = step_compare_member, .serves = true },
+	{ "check-survivor", NULL, "checking that the cluster has not gone on since the plan",
+	  STEP_READS, SECONDS(60), SECONDS(600), .run = step_check_survivor, .minor = true },
+	{ "put-tool", "drop-tool", "finding a tool that can restore a database", STEP_CHANGES,
+	  SECONDS(300), SECONDS(3600), .run = restore_tool_fetch, .minor = true },
+	{ "drop-tool", "put-tool", "removing the restore tool", STEP_CHANGES, SECONDS(60),
+	  SECONDS(600), .run = step_drop_snapshot, .minor = true },
+	{ "build-survivor", "drop-survivor",
+	  "copying the member's database into a new cluster of one", STEP_CHANGES, SECONDS(1800),
+	  SECONDS(6 * 3600), .run = step_build_member },
+	{ "drop-survivor", "build-survivor", "removing that copy", STEP_CHANGES, SECONDS(60),
+	  SECONDS(600), .run = step_drop_member },
+	{ "wait-survivor", NULL, "waiting until the member leads, and has its last revision",
+	  STEP_READS, SECONDS(180), SECONDS(1800), .run = step_wait_survivor },
 	{ .name = NULL },
 };
 

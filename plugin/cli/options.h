@@ -84,8 +84,9 @@ struct options {
 	const char *incident;                  /* undelete */
 	struct texts exclude;                  /* undelete */
 	const char *with;                      /* replace: "NAME=ADDRESS" of a new machine */
-	const char *kubeadm_config;            /* repair files, repair certs */
-	bool ignores_history;                  /* replace */
+	struct status_look *look;   /* repair quorum: what `recover` has just seen; or NULL */
+	const char *kubeadm_config; /* repair files, repair certs */
+	bool ignores_history;       /* replace */
 
 	struct {
 		const char *since, *until, *snapshot;
@@ -195,3 +196,9 @@ const struct command *command_find(const char *name);
 
 /* Whether the command, which may be NULL, takes that name for --ignore-check. */
 bool command_can_ignore(const struct command *command, const char *check);
+
+/*
+ * `repair node` as a part of a repair whose plan was confirmed.  A member that serves already is a
+ * success, and a blank host is refused.  Returns as a command does.  In replace_command.c.
+ */
+int replace_rejoin(const struct options *opts, struct err *err);

@@ -37,12 +37,19 @@ struct recover {
 	uint64_t waits_until; /* now_ms(); 0: nothing is waited for */
 };
 
-/* A remedy, which outlives its diagnosis. */
+/* A remedy, which may outlive its diagnosis. */
 struct repair {
 	const char *words[COMMAND_WORDS_MAX], *text, *key;
 	size_t count;
 	const char *node, *nodes_after;
+	/* kept only for a repair that would make the same diagnosis again */
+	struct status_look look;
 };
+
+static void repair_scoped(struct repair *repair)
+{
+	status_look_release(&repair->look);
+}
 
 static int read_hosts(struct recover *r, struct err *err)
 {
@@ -289,6 +296,12 @@ static void keep_repair(struct recover *r, const struct finding *f, struct repai
 	out->key = remedy_key(r->arena, f);
 	out->node = arena_strdup(r->arena, f->node);
 	out->nodes_after = arena_strdup(r->arena, f->nodes_after);
+	/* With a blank host, the repair has another --without than we have. */
+	bool is_reusable = out->look.status.diagnosis.survivor;
+	for (size_t i = 0; i < out->look.found.cluster.count; i++)
+		is_reusable &= out->look.found.hosts[i].read;
+	if (!is_reusable)
+		status_look_release(&out->look);
 }
 
 /*
@@ -298,9 +311,10 @@ static int find_repair(struct recover *r, struct repair *out, struct err *err)
 {
 	for (r->waits_until = 0;; sleep(PAUSE_S)) {
 		struct without_settings without = { .assume_down = r->opts->without.assume_down };
-		scoped(status_look) struct status_look look = { .status.allow_no_files = true };
-		const struct status *s = &look.status;
-		if (look_at_cluster(r, &without, &look, err))
+		const struct status *s = &out->look.status;
+		status_look_release(&out->look);
+		out->look.status.allow_no_files = true;
+		if (look_at_cluster(r, &without, &out->look, err))
 			return -1;
 		const bool looks_further = !r->nodes && s->has_unseen_members;
 		r->nodes = arena_strdup(r->arena, s->diagnosis.nodes);
@@ -331,9 +345,10 @@ static int run_repair(const struct recover *r, struct repair *repair, const char
 	repair->words[repair->count + 1] = NULL;
 	if (output >= 0)
 		dup2(STDERR_FILENO, STDOUT_FILENO);
-	const int status = parse_command(r, repair->words, &opts, err)
-				   ? -1
-				   : command_find(opts.command)->run(&opts, err);
+	int status = parse_command(r, repair->words, &opts, err);
+	opts.look = repair->look.status.arena ? &repair->look : NULL;
+	if (!status)
+		status = command_find(opts.command)->run(&opts, err);
 	fflush(stdout);
 	if (output >= 0) {
 		dup2(output, STDOUT_FILENO);
@@ -380,7 +395,7 @@ static int repair_all(struct recover *r, struct err *err)
 	const struct progress progress = { .quiet = opts->print.quiet };
 
 	for (int outdated = 0;;) {
-		struct repair repair = { .count = 0 };
+		scoped(repair) struct repair repair = { .count = 0 };
 		progress_line(&progress, "looking at the cluster%s",
 			      r->repairs->first ? " again" : "");
 		if (find_repair(r, &repair, err))

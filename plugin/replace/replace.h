@@ -31,6 +31,7 @@ struct replace_choice {
 	bool is_peer
 		[CLUSTER_MEMBERS_MAX]; /* by host of `others`: it votes, works and has the data */
 	size_t first_peer;
+	bool is_healthy; /* the node's own member, which is therefore not replaced */
 	bool is_old[CLUSTER_MEMBERS_MAX]; /* by member of `listed`: it is removed */
 };
 

@@ -87,6 +87,29 @@ const struct operation replace_operation = { plan_replace,          NULL,
 					     show_replace,          describe_replace,
 					     .result = tell_result, .end = end_replace };
 
+static int plan_rejoin(struct operation_ctx *c, struct err *err)
+{
+	const struct replace *r = c->own;
+	const int failed = plan_replace(c, err);
+
+	c->is_needless = r->choice.is_healthy;
+	c->needs_no_question = true;
+	if (c->is_needless)
+		*err = ERR_INIT;
+	else if (failed)
+		return -1;
+	return r->donor ? err_set(err, ERR_UNSAFE, "it was reset since the plan") : 0;
+}
+
+int replace_rejoin(const struct options *opts, struct err *err)
+{
+	static const struct operation rejoin = { .plan = plan_rejoin, .is_routine = true };
+	scoped(replace) struct replace r = { .peers = NULL };
+
+	return operation_run(&rejoin, &(struct operation_ctx){ opts, &r.own, &r.plan, .own = &r },
+			     err);
+}
+
 static int cmd_replace(const struct options *opts, struct err *err)
 {
 	scoped(replace) struct replace r = { .peers = NULL };

@@ -254,7 +254,8 @@ int replace_choose_old(const struct replace_facts *f, struct replace_choice *c, 
 {
 	if (check_peers_agree(f, err))
 		return -1;
-	if (is_healthy(f, c)) {
+	c->is_healthy = is_healthy(f, c);
+	if (c->is_healthy) {
 		err_set(err, ERR_UNSAFE,
 			f->found.hash_fault
 				? "the member on %s votes and has a leader, and its data could not "

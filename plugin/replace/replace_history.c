@@ -9,7 +9,7 @@ static int read_own_end(struct node *node, void *arg, struct err *err)
 	struct replace *r = arg;
 
 	r->own_end = member_history_end(node, &r->own.cluster.members[0],
-					discover_key_prefix(&r->others), err);
+					discover_key_prefix(&r->others), false, err);
 	return 0;
 }
 

@@ -231,9 +231,7 @@ static struct tree *make_join(struct replace *r)
 	tree_set_bool(arena, join, "mayBeEmpty",
 		      !member_runs(own) || member_state(own) == MEMBER_EMPTIED);
 	/* one that uses several members serves on, and may be the only one */
-	tree_set_bool(arena, join, "withAPI",
-		      own->has_api &&
-			      !(own->api.etcd_servers && strchr(own->api.etcd_servers, ',')));
+	tree_set_bool(arena, join, "withAPI", own->has_api && !host_uses_several_members(own));
 	return join;
 }
 

@@ -301,9 +301,11 @@ static int check_left_out_nodes(const struct without_settings *without,
 static bool is_known_host(const struct discovery *d, const struct missing_list *all,
 			  const char *address)
 {
+	const size_t hosts = cluster_host_count(&d->cluster);
 	bool known = false;
 
-	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
+	/* also the hosts that the plan has looked at, and has left to a later run */
+	for (size_t i = 0; i < hosts || i < d->node_count; i++) {
 		const struct host *f = &d->hosts[i];
 		const bool only_etcd = f->read && !f->has_api && !f->lacks_api;
 		known |= (!only_etcd && text_same(address, d->hosts[i].node.address)) ||

@@ -2,7 +2,7 @@
 
 #include "base/file.h"
 
-#define NEEDED "--at needs a snapshot from after this restore"
+#define NEEDED "--at needs a snapshot from after this run"
 
 static bool has_recipients(const struct save_settings *settings)
 {

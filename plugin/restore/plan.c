@@ -14,9 +14,6 @@
 
 enum { FRONT_SLICE_MS = 3000, ASK_MS = 10 * 1000, OLD_DATA_MS = 60 * 1000, BUMPS_MAX = 16 };
 
-/* More than anybody can have written since the snapshot: a week at 1,500 writes a second. */
-static const uint64_t BUMP_UNKNOWN = 1000000000;
-
 void plan_begin(struct plan *plan)
 {
 	*plan = (struct plan){ .arena = arena_new(), .snapshot.file.fd = -1 };

@@ -18,6 +18,8 @@
 
 /* Room for what is written between a member's answer and the stop of everything. */
 enum { BUMP_MARGIN = 1000000 };
+/* More than anybody can have written since the snapshot: a week at 1,500 writes a second. */
+enum { BUMP_UNKNOWN = 1000000000 };
 
 struct plan_settings {
 	const struct discover_settings *discover;

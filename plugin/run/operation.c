@@ -10,7 +10,7 @@
 enum { LOCK_MS = 30 * 1000 };
 
 extern const struct operation restore_operation, rollback_operation, rebuild_operation,
-	replace_operation, files_operation, clean_operation, drill_operation;
+	replace_operation, quorum_operation, files_operation, clean_operation, drill_operation;
 
 const struct operation *operation_find(const char *playbook)
 {
@@ -21,7 +21,7 @@ const struct operation *operation_find(const char *playbook)
 		    { "repair-node", &replace_operation }, { "repair-blank", &replace_operation },
 		    { "repair-files", &files_operation },  { "repair-certs", &files_operation },
 		    { "drill", &drill_operation },         { "browse", &drill_operation },
-		    { "clean", &clean_operation } };
+		    { "clean", &clean_operation },         { "repair-quorum", &quorum_operation } };
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
 		if (text_same(all[i].playbook, playbook))

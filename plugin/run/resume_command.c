@@ -79,10 +79,10 @@ static void show_what_is_lost(struct plan *plan, const struct discovery *discove
 
 	for (size_t i = 0; i < discovery->cluster.count; i++)
 		served_on |= earlier->states[i].phase < PHASE_ETCD_STOPPED;
-	if (!served_on || earlier->phase >= PHASE_SWAPPED || earlier->committed ||
+	if (!served_on || ctx->survivor || earlier->phase >= PHASE_SWAPPED || earlier->committed ||
 	    plan->type.spares_cluster || plan->type.on_blank_hosts) {
 		print_notice("The run continues from there.");
-		const bool loses = !plan->type.spares_cluster &&
+		const bool loses = !plan->type.spares_cluster && !ctx->survivor &&
 				   (!ctx->catch_up_after.index || earlier->phase >= PHASE_SWAPPED);
 		for (size_t i = 0; loses && i < discovery->cluster.count; i++)
 			if (member_runs(&discovery->hosts[i]) &&

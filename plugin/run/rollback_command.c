@@ -99,6 +99,10 @@ static int end_stopped_run(const struct options *opts, const char *run, struct e
 	plan_begin(&plan);
 	if (find_run(&opts->plan, run, &plan, &discovery, &stopped, err))
 		return -1;
+	if (stopped.record->ctx.survivor) {
+		err_set(err, ERR_UNSAFE, "the data from before run %s had no quorum", run);
+		return err_hint(err, "to go back in time: kubectl etcd-backup restore --at TIME");
+	}
 	if (stopped.record->ctx.partial) {
 		err_set(err, ERR_UNSAFE, "run %s has changed only files, and not etcd's data", run);
 		return err_hint(err, "the old files are on its nodes, in " RUNS "/%s", run);

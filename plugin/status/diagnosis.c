@@ -12,11 +12,6 @@ enum {
 	IS_VACANT = STATE(BLANK) | STATE(GONE),
 };
 
-/*
- * The time of a WAL's end is that of the last Lease in it, and kubelet renews its own this often.
- */
-enum { LEASE_PERIOD_S = 10 };
-
 struct rules {
 	const struct facts *facts;
 	struct arena *arena;
@@ -380,6 +375,36 @@ static bool is_survivor(const struct host_facts *host)
 	       (host->member == MEMBER_STOPPED && host->data.is_sound);
 }
 
+static bool is_witness(const struct host_facts *host)
+{
+	return is_in(host, HAS_DATA | STATE(DAMAGED)) && host->data.index;
+}
+
+/* What is known to go further than the survivor's log, as a clause; NULL: nothing is. */
+static const char *find_later(struct rules *r, const struct host_facts *survivor)
+{
+	const struct data_facts *own = &survivor->data;
+
+	EACH_HOST(h, r) {
+		if (!is_witness(h))
+			continue;
+		if (h->cluster_id && h->cluster_id != survivor->cluster_id)
+			return TEXT(r, "%s has the data of another etcd cluster", h->name);
+		if (h->data.index > own->index && h->data.term >= own->term)
+			return TEXT(r, "%s had got %llu entries further", h->name,
+				    (unsigned long long)(h->data.index - own->index));
+		if (h->data.term > own->term)
+			return TEXT(r, "%s had followed a later leader", h->name);
+	}
+	if (own->archived > own->index)
+		return TEXT(r, "the WAL archive has %llu more entries",
+			    (unsigned long long)(own->archived - own->index));
+	if (r->facts->stored_revision > own->revision)
+		return TEXT(r, "the store has revision %llu",
+			    (unsigned long long)r->facts->stored_revision);
+	return NULL;
+}
+
 /*
  * A write is acknowledged when a majority has it, and half of the voters have a member in common
  * with each majority.  So nothing is lost if the data of half of them ends within the survivor's
@@ -388,27 +413,11 @@ static bool is_survivor(const struct host_facts *host)
 static void weigh_survivor(struct rules *r, struct finding *f, const struct host_facts *survivor)
 {
 	const struct data_facts *own = &survivor->data;
-	const char *later = NULL;
+	const char *later = find_later(r, survivor);
 	size_t witnesses = 0;
 
-	EACH_HOST(h, r) {
-		if (!is_in(h, HAS_DATA | STATE(DAMAGED)) || !h->data.index)
-			continue;
-		witnesses++;
-		if (h->cluster_id && h->cluster_id != survivor->cluster_id)
-			later = TEXT(r, "%s has the data of another etcd cluster", h->name);
-		else if (h->data.term > own->term)
-			later = TEXT(r, "%s had followed a later leader", h->name);
-		else if (h->data.term == own->term && h->data.index > own->index)
-			later = TEXT(r, "%s had got %llu entries further", h->name,
-				     (unsigned long long)(h->data.index - own->index));
-	}
-	if (!later && r->facts->stored_revision > own->revision)
-		later = TEXT(r, "the store has revision %llu",
-			     (unsigned long long)r->facts->stored_revision);
-	if (!later && own->written_at && 2 * witnesses < count_in(r, IS_VOTER) &&
-	    r->facts->stored_until > own->written_at + LEASE_PERIOD_S)
-		later = TEXT(r, "the store goes on until %s", TIME_TEXT(r->facts->stored_until));
+	EACH_HOST(h, r)
+		witnesses += is_witness(h);
 	const char *end =
 		TEXT(r, "the data of %s ends at revision %llu, %s", survivor->name,
 		     (unsigned long long)own->revision,
@@ -419,17 +428,43 @@ static void weigh_survivor(struct rules *r, struct finding *f, const struct host
 		f->risk = TEXT(r, "%s, but %s.  The plan shows the point in time that is reached",
 			       end, later);
 	else if (2 * witnesses < count_in(r, IS_VOTER))
-		f->risk =
-			TEXT(r,
-			     "%s.  Nothing later is known, but the others may have gone on without "
-			     "it.  If the cluster worked after that time, those writes are lost",
-			     end);
+		f->risk = TEXT(
+			r,
+			"%s.  Nothing later is known%s, but the others may have gone on without "
+			"it.  If the cluster worked after that time, those writes are lost",
+			end,
+			r->facts->store && !r->facts->store_fault ? "" : " (no store was read)");
 	else
 		prove_safe(r, f,
 			   TEXT(r,
 				"The files of %zu of %zu members were read, and none goes further "
 				"than those of %s.",
 				witnesses, count_in(r, IS_VOTER), survivor->name));
+}
+
+/* False: only a restore will do, which gathers the entries of all disks and of the archive. */
+static bool offer_survivor(struct rules *r, struct finding *f, const struct host_facts *survivor,
+			   const char *without)
+{
+	const char *obstacle =
+		survivor->data.not_alone ? survivor->data.not_alone : find_later(r, survivor);
+
+	if (obstacle) {
+		add_evidence(r, f, survivor,
+			     TEXT(r, "it cannot simply go on alone, because %s", obstacle));
+		return false;
+	}
+	offer(r, f,
+	      without ? WORDS("repair", "quorum", "--without", without) : WORDS("repair", "quorum"),
+	      NULL,
+	      TEXT(r,
+		   "%s serves alone first, from its own disk, and the others join it.  The old "
+		   "data is kept.%s",
+		   survivor->name,
+		   without ? TEXT(r, "  The cluster comes back without %s.", without) : ""));
+	weigh_survivor(r, f, survivor);
+	r->out->survivor = survivor->name;
+	return true;
 }
 
 /* Says where the data was looked for.  Returns the host with the newest database; NULL: none. */
@@ -493,6 +528,8 @@ static void offer_restore(struct rules *r, struct finding *f)
 		    (!survivor || h->data.term > survivor->data.term ||
 		     (h->data.term == survivor->data.term && h->data.index > survivor->data.index)))
 			survivor = h;
+	if (survivor && offer_survivor(r, f, survivor, without))
+		return;
 	offer(r, f,
 	      without ? WORDS("restore", "--at", "last", "--without", without)
 		      : WORDS("restore", "--at", "last"),
@@ -909,6 +946,7 @@ void diagnose(const struct facts *facts, struct arena *arena, struct diagnosis *
 	struct rules r = { .facts = facts, .arena = arena, .out = out };
 
 	out->count = 0;
+	out->survivor = NULL;
 	/* a member has a leader only while a quorum follows that one, whether we reach it or not */
 	out->has_quorum = count_in(&r, STATE(SERVES)) > 0;
 	out->nodes = list_in(&r, ~0u, true);

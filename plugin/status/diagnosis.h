@@ -16,9 +16,11 @@ struct data_facts {
 	const char *directory;
 	bool is_sound;         /* it is stopped, and its database and its WAL were checked */
 	const char *unchecked; /* why they were not */
+	const char *not_alone; /* why `repair quorum` cannot start from this member */
 	enum hash_verdict hash;
 	/* Of its last entry, in the WAL or in the database; the time is in unix seconds. */
 	uint64_t term, index, revision, written_at;
+	uint64_t archived; /* the last index that the store has of its timeline */
 	/* If no member has the data: the newest database elsewhere on the host. */
 	struct database_file aside;
 	const char *unsearched; /* why none could be looked for */
@@ -133,7 +135,8 @@ struct diagnosis {
 	struct finding findings[FINDINGS_MAX]; /* in the order in which to repair them */
 	size_t count;                          /* 0: no fault was found */
 	bool has_quorum;                       /* a quorum serves the cluster's data */
-	const char *nodes;                     /* all hosts, as the value of --nodes */
+	const char *survivor; /* the node that `repair quorum` starts from, if that is a remedy */
+	const char *nodes;    /* all hosts, as the value of --nodes */
 };
 
 /*

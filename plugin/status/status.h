@@ -26,6 +26,7 @@ struct node_status {
 	 * store.
 	 */
 	uint64_t wal_first, wal_purged;
+	uint64_t archived; /* without a quorum: the last index that the store has of its timeline */
 	struct lock lock;
 	struct err lock_err;         /* why it could not be read */
 	bool run_replaces_data;      /* the run of that lock is a restore or a rollback */

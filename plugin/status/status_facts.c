@@ -42,6 +42,27 @@ static void add_start_faults(const struct play_node *checked, struct fault layer
 	}
 }
 
+static const char *find_obstacle(const struct discovery *d, const struct host *survivor)
+{
+	bool is_shared = false, other_runs = false;
+
+	if (!survivor->history.applied_entry.index)
+		return "its WAL lacks the last entry of its database";
+	if (survivor->status.error_flags & (ETCD_NO_SPACE | ETCD_CORRUPT_ELSEWHERE))
+		return "its data has an alarm";
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
+		const struct host *h = &d->hosts[i];
+		if (h != survivor && d->cluster.members[i].wal_dir)
+			return "a member with a --wal-dir cannot join without losing its old WAL";
+		if (h->no_member && !host_uses_several_members(h))
+			return "an API server on another host knows only one address of etcd";
+		is_shared |= host_uses_several_members(h);
+		other_runs |= h != survivor && member_runs(h);
+	}
+	return is_shared && other_runs ? "the API servers would also reach an old member that runs"
+				       : NULL;
+}
+
 static struct data_facts describe_data(const struct status *s, size_t i)
 {
 	const struct host *f = &s->found->hosts[i];
@@ -54,6 +75,8 @@ static struct data_facts describe_data(const struct status *s, size_t i)
 		.directory = s->found->cluster.members[i].data_dir,
 		.is_sound = f->data_is_sound,
 		.unchecked = f->data_detail,
+		.not_alone = find_obstacle(s->found, f),
+		.archived = s->nodes[i].archived,
 		.hash = f->hash_verdict,
 		.term = end->term,
 		.index = logged > end->applied ? logged : end->applied,

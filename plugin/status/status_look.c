@@ -89,6 +89,28 @@ static void survey_files(struct status *s, const struct catalog *catalog)
 		s->backup.lost_key = catalog ? s->files[i].lost_key : NULL;
 }
 
+static bool has_failed_member(const struct discovery *d)
+{
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (d->hosts[i].read && !d->hosts[i].status.leader)
+			return true;
+	return false;
+}
+
+/* The names of the segments tell that, so no key is needed. */
+static int read_archive_end(struct store *store, struct status *s, struct err *err)
+{
+	scoped(wal_archive) struct wal_archive archive = { .count = 0 };
+
+	if (wal_archive_list(store, &archive, err))
+		return -1;
+	for (size_t i = 0; i < s->found->cluster.count; i++)
+		s->nodes[i].archived =
+			wal_archive_range(&archive, s->found->hosts[i].cluster_id, 0, UINT64_MAX)
+				.last;
+	return 0;
+}
+
 /* An unreadable store becomes an alarm. */
 static int read_store(const struct status_settings *settings, struct discovery *d,
 		      struct catalog *catalog, struct status *s, struct err *err)
@@ -98,7 +120,8 @@ static int read_store(const struct status_settings *settings, struct discovery *
 
 	if (unopened && settings->needs_store)
 		return -1;
-	if (unopened || catalog_read(store, catalog, err)) {
+	if (unopened || catalog_read(store, catalog, err) ||
+	    (has_failed_member(d) && read_archive_end(store, s, err))) {
 		s->backup.error = arena_strdup(s->arena, err->text);
 		*err = ERR_INIT;
 		return 0;
@@ -149,14 +172,6 @@ static int discover_on(const struct discover_settings *settings, const char *nod
 				 .use_earlier_nodes = true,
 				 .named_nodes = nodes };
 	return discover(settings, NULL, d, err);
-}
-
-static bool has_failed_member(const struct discovery *d)
-{
-	for (size_t i = 0; i < d->cluster.count; i++)
-		if (d->hosts[i].read && !d->hosts[i].status.leader)
-			return true;
-	return false;
 }
 
 /*
@@ -402,5 +417,5 @@ void status_look_release(struct status_look *look)
 	catalog_scoped(&look->catalog);
 	discovery_release(&look->found);
 	arena_free(look->status.arena);
-	look->status.arena = NULL;
+	memset(look, 0, sizeof(*look));
 }

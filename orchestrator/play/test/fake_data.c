@@ -6,6 +6,7 @@
 #include "etcd/proto.h"
 #include "fake_files.h"
 #include "fake_node.h"
+#include "snapshot/database_copy.h"
 #include "wal/record.h"
 
 #include <stdio.h>
@@ -161,4 +162,12 @@ void fake_data_members(const char *root, const struct member *member, const stru
 	scoped(mem) char *text = mem_printf("%s\n%s\n", data->token, line);
 
 	fake_write(db, text, strlen(text), 0600);
+}
+
+/* Linked in place of database_file_info(): the old database has applied fake_data_mark(). */
+int __wrap_database_file_info(struct database_file *file, struct bolt_info *out, struct err *err);
+int __wrap_database_file_info(struct database_file *file, struct bolt_info *out, struct err *err)
+{
+	*out = (struct bolt_info){ .revision = 7, .consistent_index = fake_data_mark().index };
+	return node_run(file->node, argv("test", "-e", file->path), deadline_in(1000), NULL, err);
 }

@@ -214,14 +214,14 @@ static void stage_open(struct stage *stage, const struct matrix *matrix)
 	if (matrix->survivor)
 		fake_world_survivor(&stage->world);
 	stage->world.alarm = matrix->alarm;
-	stage->world.catches_up = plays(stage, "restore");
+	stage->world.catches_up = plays(stage, "restore") || plays(stage, "repair-quorum");
 	for (size_t i = 0; i < stage->world.cluster.count && matrix->alarm; i++)
 		stage->world.cluster.members[i].quota = QUOTA;
 	stage->world.down = matrix->down;
 	matrix_book_as(stage->arena, matrix->playbook, matrix->down, &stage->book);
 	matrix_book_as(stage->arena, matrix->playbook, !matrix->down, &stage->other_book);
 	bool drill = matrix_is_drill(stage->matrix->playbook);
-	stage->old_data = plays(stage, "restore") || drill ? FAKE_OLD_TOKEN : FAKE_TOKEN;
+	stage->old_data = stage->world.catches_up || drill ? FAKE_OLD_TOKEN : FAKE_TOKEN;
 	stage->new_data = plays(stage, "rollback") || drill ? FAKE_OLD_TOKEN : FAKE_TOKEN;
 	if (matrix->joins)
 		fake_peers_make(&stage->world);
@@ -233,7 +233,7 @@ static void stage_open(struct stage *stage, const struct matrix *matrix)
 		stage->old_data = stage->new_data = FAKE_OLD_TOKEN;
 	else if (matrix->joins)
 		stage->old_data = FAKE_OLD_TOKEN;
-	else if (!plays(stage, "restore") && !drill)
+	else if (!stage->world.catches_up && !drill)
 		must_play(stage, "restore", FAKE_TOKEN);
 	fake_world_save(&stage->world, &stage->first);
 	stage->before = fake_world_tree(&stage->world);

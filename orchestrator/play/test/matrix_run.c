@@ -67,7 +67,8 @@ void matrix_context(struct fake_world *world, const struct playbook *book)
 {
 	struct play_ctx *ctx = &world->ctx;
 	bool drill = matrix_is_drill(book->name);
-	bool restore = drill || world->rebuild || strcmp(book->name, "restore") == 0;
+	bool survives = text_same(book->name, "repair-quorum");
+	bool restore = survives || drill || world->rebuild || strcmp(book->name, "restore") == 0;
 	const char *run = restore                               ? FAKE_RUN
 			  : strcmp(book->name, "rollback") == 0 ? ROLLBACK_RUN
 								: CLEAN_RUN;
@@ -107,6 +108,14 @@ void matrix_context(struct fake_world *world, const struct playbook *book)
 		ctx->rebuild = world->rebuild;
 		if (world->catches_up)
 			ctx->catch_up_after = fake_data_mark();
+	}
+	if (survives) {
+		struct tree *survivor = tree_map(world->cluster.arena);
+		tree_set_number(world->cluster.arena, survivor, "lastIndex",
+				fake_data_mark().index + FAKE_LATER_WRITES);
+		ctx->survivor = survivor;
+		ctx->partial = true;
+		ctx->snapshot_path = ctx->snapshot_sha256 = NULL;
 	}
 	reset_play_nodes(world);
 }

@@ -82,12 +82,12 @@ static void test_members(void)
 		{ "SUU", "node: -; node: -" }, /* only we are cut off */
 		{ "SSSUD", "member: repair node cp-5; node: -" },
 		/* it is lost, and cannot come back */
-		{ "LDD", "quorum: restore --at last" },
+		{ "LDD", "quorum: repair quorum" },
 		{ "XDE", "quorum: restore --at last!" }, /* its data was not checked */
-		{ "LD", "quorum: restore --at last" },
-		{ "LLDDD", "quorum: restore --at last" },
-		{ "LDB", "quorum: restore --at last --without cp-3" },
-		{ "LGG", "quorum: restore --at last --without cp-2,cp-3!" },
+		{ "LD", "quorum: repair quorum" },
+		{ "LLDDD", "quorum: repair quorum" },
+		{ "LDB", "quorum: repair quorum --without cp-3" },
+		{ "LGG", "quorum: repair quorum --without cp-2,cp-3!" },
 		{ "D", "data: restore --at last!" },
 		{ "DDD", "data: restore --at last!" },
 		{ "CCC", "data: restore --at last!" },
@@ -166,7 +166,7 @@ static void test_store(void)
 	f = facts_of(arena, "LDD"); /* the survivor has the data */
 	f.store = NULL;
 	f.needs_nodes = true;
-	EXPECT(&f, "quorum: restore --at last" NODES);
+	EXPECT(&f, "quorum: repair quorum" NODES);
 }
 
 static void test_split(void)

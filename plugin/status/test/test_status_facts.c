@@ -178,6 +178,34 @@ static void test_survivors(void)
 	CHECK_HAS(first_finding(), "SAFE");
 }
 
+static void test_who_can_go_on_alone(void)
+{
+	BEGIN;
+	d.hosts[0].status.leader = 0;
+	stop(1, "damaged", 100);
+	stop(2, "missing", 0);
+	CHECK_HAS(first_finding(), "cannot simply go on alone, because its WAL lacks");
+	d.hosts[0].history.applied_entry.index = 99;
+	CHECK_HAS(first_finding(), "SAFE cp-1 serves alone first");
+	CHECK_STR(s.diagnosis.survivor, "cp-1");
+	s.nodes[0].archived = 103;
+	CHECK_HAS(first_finding(), "because the WAL archive has 3 more entries; RISK");
+	CHECK_STR(s.diagnosis.findings[0].remedy[0], "restore");
+	CHECK(!s.diagnosis.survivor);
+	d.hosts[2] = (struct host){ .node = d.hosts[2].node,
+				    .reached = true,
+				    .read = true,
+				    .answers = true,
+				    .emptied = true,
+				    .has_api = true,
+				    .api.etcd_servers = "a,b,c" };
+	CHECK_HAS(first_finding(), "would also reach an old member");
+	d.cluster.members[1].wal_dir = "/wal";
+	CHECK_HAS(first_finding(), "a member with a --wal-dir");
+	d.hosts[0].status.error_flags = ETCD_NO_SPACE;
+	CHECK_HAS(first_finding(), "has an alarm");
+}
+
 static void test_decisions_are_not_undone(void)
 {
 	BEGIN;
@@ -218,5 +246,5 @@ static void test_a_new_snapshot_does_not_hide_a_step_back(void)
 
 TESTS(TEST(test_the_lowest_layer_is_named),
       TEST(test_certificates_are_not_renewed_by_a_wrong_clock), TEST(test_ready_is_not_enough),
-      TEST(test_hashes), TEST(test_survivors), TEST(test_decisions_are_not_undone),
-      TEST(test_a_new_snapshot_does_not_hide_a_step_back))
+      TEST(test_hashes), TEST(test_survivors), TEST(test_who_can_go_on_alone),
+      TEST(test_decisions_are_not_undone), TEST(test_a_new_snapshot_does_not_hide_a_step_back))

@@ -1,0 +1,84 @@
+# `repair quorum` on the real cluster, while a client writes and another watches.  recover.bats has
+# a survivor that has run on, test_matrix_quorum the faults, and diagnosis.bats the refusals.
+# bats file_tags=long
+
+load lib/test
+load lib/cluster
+load lib/failures
+
+setup() {
+	need_cluster
+	defer drop_broken_cluster
+	defer delete configmap/writes
+	record_writes
+	SEEN=$(k get configmap writes -o 'jsonpath={.metadata.resourceVersion}')
+}
+
+# A watch from before must end, so that its client lists again.  Controllers and kubelets do.
+assert_all_is_back() {
+	cluster_settles
+	assert_equal "$(lost_writes)" ''
+	run k get --raw "/api/v1/configmaps?watch=1&timeoutSeconds=5&resourceVersion=$SEEN"
+	assert_output --partial '"code":410'
+	wait_for 60 "members that agree" members_agree
+	assert_new_pods_run
+	assert_nothing_left
+}
+
+is_electing() { on "$1" 'curl -fs 127.0.0.1:2381/metrics' | grep -x 'etcd_server_has_leader 0'; }
+
+# kill_at STEP: sets $RUN.
+kill_at() {
+	background "$WORK/log" "$PLUGIN" -v1 repair quorum --yes --nodes "$NODES"
+	reach "$1"
+	end_process "$PID"
+	RUN=$(locking_run)
+	rm "$WORK/log"
+}
+
+@test "a killed run is undone; from the restarted survivor, another is finished elsewhere" {
+	damage_wal "$FIRST_NODE" "$THIRD_NODE"
+	kill_at wait-survivor
+	run -0 plugin resume "$RUN" --undo --yes
+	assert_nothing_left
+	wait_for 300 "the old member" is_electing "$SECOND_NODE"
+	run -0 --separate-stderr on_nodes repair quorum --dry-run=server -o json
+	assert_json '.kind == "QuorumPlan" and .risk == null and (.joining | length) == 2'
+
+	kill_at build-survivor
+	XDG_STATE_HOME=$WORK/elsewhere run -0 on_nodes resume "$RUN" --yes
+	assert_all_is_back
+	run -0 on_nodes resume "$RUN" --yes # this machine's journal does not know of the joins
+	assert_output --partial 'What follows it is done now'
+	run -1 on_nodes rollback "$RUN" --yes
+	assert_output --partial 'had no quorum'
+}
+
+@test "a member that cannot join leaves the API up, and the hint adds it later" {
+	local words
+	damage_wal "$SECOND_NODE" "$THIRD_NODE"
+	on "$SECOND_NODE" 'chmod o+w /var/lib'
+	defer on "$SECOND_NODE" 'chmod o-w /var/lib'
+	run -3 on_nodes repair quorum --yes
+	assert_line --regexp "^error: .*$SECOND_NODE could not be added, .* has no redundancy"
+	wait_for 60 "the API" k get configmap writes
+
+	on "$SECOND_NODE" 'chmod o-w /var/lib'
+	read -r -a words <<<"${output##*kubectl etcd-backup }"
+	plugin "${words[@]}" --yes
+	assert_all_is_back
+}
+
+@test "what a lagging survivor lacks comes from the other disks" {
+	on "$FIRST_NODE" 'pkill -STOP -x etcd'
+	wait_for 60 "a later write" etcdctl_on "$SECOND_NODE" put /later x
+	kill -STOP "$WRITER"
+	sleep 2 # the databases are written
+	damage_wal "$SECOND_NODE" "$THIRD_NODE"
+	on "$FIRST_NODE" 'pkill -KILL -x etcd'
+	wait_for 300 "the old member" is_electing "$FIRST_NODE"
+	run -0 at_terminal "kind-$CLUSTER" recover --nodes "$NODES"
+	assert_output --partial 'cannot simply go on alone'
+	assert_equal "$(etcdctl_on "$FIRST_NODE" del /later)" 1
+	assert_all_is_back
+}

@@ -13,6 +13,8 @@ steps:
 - do: lock-nodes
   undo: unlock-nodes
   on: all
+- do: prepare-services
+  on: all
 - do: stop-apiserver         # nobody may write before the commit; and kubelet's requests to it hang
   undo: start-apiserver
   on: apiserver

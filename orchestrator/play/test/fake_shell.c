@@ -138,10 +138,11 @@ static void do_dd_part(const struct command *c)
 	const char *path = c->message[1] + 3;
 	const size_t at = number_of(c, c->input ? "seek=" : "skip="), most = number_of(c, "count=");
 
-	if (!fake_read(path, &old) || at > old.len) {
+	if (!fake_read(path, &old) || (c->input && at > old.len)) {
 		fail(c, path);
 	} else if (!c->input) {
-		buf_add(c->out, old.data + at, old.len - at < most ? old.len - at : most);
+		if (at < old.len)
+			buf_add(c->out, old.data + at, old.len - at < most ? old.len - at : most);
 	} else {
 		buf_add(&now, old.data, at);
 		buf_add(&now, c->input->data, (size_t)c->input->len / (c->half ? 2 : 1));

@@ -15,6 +15,9 @@ steps:
   on: all
 - do: prepare-services
   on: all
+- do: stop-controllers       # they have lost their leases, and kubelet may wait minutes to restart them
+  undo: start-controllers
+  on: apiserver
 - do: stop-apiserver         # nobody may write before the commit; and kubelet's requests to it hang
   undo: start-apiserver
   on: apiserver
@@ -23,9 +26,6 @@ steps:
 - do: stop-etcd
   undo: start-etcd
   on: etcd
-- do: stop-controllers       # they have lost their leases, and kubelet may wait minutes to restart them
-  undo: start-controllers
-  on: apiserver
 - do: check-survivor         # its database is as in the plan, and the others have not found a leader
   on: etcd
 - do: read-wal-end           # what the database lacks, also if it is not marked as committed

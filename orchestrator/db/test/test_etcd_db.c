@@ -422,7 +422,13 @@ static void test_refused_key(void)
 		struct err err = ERR_INIT;
 		add_small_buckets(&m, 5);
 		m.file = make_db(&m.want);
-		m.file.data[DB_FIRST_LEAF * 4096 + damages[i].at] = damages[i].byte;
+		uint8_t *leaf = m.file.data + DB_FIRST_LEAF * 4096;
+		for (uint8_t *at = m.file.data; at + 17 <= m.file.data + m.file.size; at++)
+			if (damages[i].at < 64 + 17 && at != leaf + 64 &&
+			    !memcmp(at, leaf + 64, 17))
+				/* the key in its parent */
+				at[damages[i].at - 64] = damages[i].byte;
+		leaf[damages[i].at] = damages[i].byte;
 		CHECK_INT(bolt_map_of(m.file.data, m.file.size, &map, &err), 0);
 		CHECK_INT(etcd_db_read(&map, &db, &info, &err), -1);
 		CHECK_ERR(err, ERR_CORRUPT, damages[i].message);

@@ -235,7 +235,7 @@ static void test_objects(void)
 	EXPECT(&f, "deleted: undelete --incident daemonset/kube-proxy!");
 	f.full = "reports";
 	f.write_fault = "database space exceeded";
-	EXPECT(&f, "full: defrag");
+	EXPECT(&f, "full: defrag!");
 	f.hosts[2].member = MEMBER_UNREACHABLE;
 	EXPECT(&f, "full: -; node: -");
 	f.hosts[2].member = MEMBER_SERVES;

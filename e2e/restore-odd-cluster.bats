@@ -41,6 +41,7 @@ setup_file() {
 	need_cluster
 	# A kubelet whose mirror pods were refused would not try again for a minute.
 	defer on_all 'systemctl restart kubelet'
+	cluster_works
 	save_with_hazards
 	make_nodes_odd
 	on_nodes status >"$SHARED/status"

@@ -57,9 +57,11 @@ const char *public_keys_of_jwks(struct arena *arena, const struct tree *jwks)
 	for (const struct tree *key = tree_first(jwks, "keys"); key; key = key->next) {
 		scoped(buf) struct buf bytes = BUF_INIT(SHA256_TEXT);
 		char *id = arena_strdup(arena, tree_string(key, "kid")), hash[SHA256_TEXT];
-		for (char *at = id; at && (at = strpbrk(at, "-_"));)
+		if (!id)
+			continue;
+		for (char *at = strpbrk(id, "-_"); at; at = strpbrk(at, "-_"))
 			*at = *at == '-' ? '+' : '/';
-		if (!id || base64_decode(id, strlen(id), &bytes) || bytes.len != SHA256_TEXT / 2)
+		if (base64_decode(id, strlen(id), &bytes) || bytes.len != SHA256_TEXT / 2)
 			continue;
 		digest_hex((const uint8_t *)bytes.data, bytes.len, hash);
 		all = arena_join_list(arena, all, " ", arena_strdup(arena, hash));

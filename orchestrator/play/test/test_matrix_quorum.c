@@ -11,15 +11,15 @@
 static void test_faults(void)
 {
 	struct matrix all[] = {
-		{ .nodes = 1, .stride = 3, .again = 12 },
-		{ .nodes = 1, .undo = true, .wal_dir = true, .stride = 7 },
-		{ .nodes = 2, .layout = FAKE_UNITS | FAKE_SPLIT, .stride = 100 },
-		{ .nodes = 2, .layout = FAKE_UNITS | FAKE_SPLIT, .undo = true, .stride = 100 },
+		{ "repair-quorum", .nodes = 1, .stride = 3, .again = 12 },
+		{ "repair-quorum", .nodes = 1, .undo = true, .wal_dir = true, .stride = 7 },
+		{ "repair-quorum", .nodes = 2, .layout = FAKE_UNITS | FAKE_SPLIT, .stride = 100 },
+		{ "repair-quorum", .nodes = 2, .layout = FAKE_UNITS | FAKE_SPLIT, .undo = true,
+		  .stride = 100 },
 	};
 	size_t cases = 0;
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
-		all[i].playbook = "repair-quorum";
 		all[i].survivor = all[i].down = true;
 		all[i].stride = getenv("LONG") ? 1 : all[i].stride;
 		if (matrix_is_wanted(all[i].nodes == 1 ? 1 : FAKE_NODES_MAX))

@@ -5,7 +5,7 @@ load lib/cluster
 load lib/secrets
 
 setup_file() {
-	export RESTORE ROLLBACK
+	export RESTORE ROLLBACK SEEN
 	need_cluster
 	plant_secret
 	defer delete configmap/settings
@@ -19,6 +19,7 @@ setup_file() {
 	echo "$output" >"$SHARED/restore"
 	RESTORE=$(run_of)
 	assert_equal "$(configmap settings)" saved
+	SEEN=$(k get --raw '/api/v1/configmaps?limit=1' | jq -r .metadata.resourceVersion)
 
 	# from a machine that has no journal of the restore
 	XDG_STATE_HOME=$SHARED/elsewhere run -0 watched \
@@ -69,13 +70,10 @@ setup_file() {
 	assert_no_secret "$SHARED/r.json" "$SHARED/elsewhere"
 }
 
-@test "kubelets start new pods, although the revisions went down" {
+@test "a watch from before the rollback ends, so kubelets start new pods without a restart" {
+	run k get --raw "/api/v1/configmaps?watch=1&timeoutSeconds=5&resourceVersion=$SEEN"
+	assert_output --partial '"code":410'
 	assert_new_pods_run
-}
-
-@test "the same rollback again is refused" {
-	run -1 on_nodes rollback "$RESTORE" --yes
-	assert_output --partial 'no old data'
 }
 
 @test "resume has nothing to do for a run that has finished" {

@@ -214,20 +214,6 @@ sleeper() {
 	assert_output $'no-such-1\nno-such-2'
 }
 
-@test "old_wal names the manifest of an etcd that cannot start over that log" {
-	put live 'image: etcd:3.7.3-0'
-	put wal/0.wal /0/members/1
-	run -0 on_node old_wal kept live served wal
-	assert_output live
-	put kept 'image: etcd:3.7.30'
-	assert_equal "$(on_node old_wal kept live served wal)" ''
-	cp live kept
-	assert_equal "$(on_node old_wal kept live served wal)" kept
-	assert_equal "$(on_node old_wal kept live served bin)" ''
-	put served
-	assert_equal "$(on_node old_wal kept live served wal)" ''
-}
-
 @test "oom_kill prints the last kill in that unit" {
 	stub dmesg 'printf "%s\n" "task_memcg=/s/u,pid=1" "Task in /s/u killed as" task_memcg=/s/u2,'
 	run -0 on_node oom_kill u

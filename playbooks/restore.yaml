@@ -1,4 +1,4 @@
-# playbooks/restore.yaml: restores one snapshot on every etcd member at once.
+# playbooks/restore.yaml: restores one snapshot on every etcd member at once.  A rollback plays it, too.
 # A step runs at the same time on all hosts that have the role of `on`.  The next one begins when all have ended.
 apiVersion: etcd-backup/v1
 kind: Playbook

@@ -39,7 +39,7 @@ static int look_at(struct database_file *file, bool needs_kubeadm, struct err *e
 void database_files_applied(struct node *node, const char *data_dir, uint64_t *index,
 			    uint64_t *term)
 {
-	scoped(mem) char *path = mem_printf("%s/member/snap/db", data_dir);
+	scoped(mem) char *path = path_database(data_dir);
 	struct bolt_info info;
 	const bool known = !database_file_info(
 		&(struct database_file){ .node = node, .path = path }, &info, NO_ERR);
@@ -61,7 +61,7 @@ static int survey_member(struct node *node, void *arg, struct err *err)
 	struct survey *survey = arg;
 	const struct member *m = &survey->d->cluster.members[node->index];
 	struct host *found = &survey->found[node->index];
-	scoped(mem) char *path = mem_printf("%s/member/snap/db", m->data_dir);
+	scoped(mem) char *path = path_database(m->data_dir);
 	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
 	struct database_file file = { .node = node, .path = path };
 	struct err damaged_log = ERR_INIT; /* the database is of use without it */
@@ -163,8 +163,7 @@ static int read_meta_pages(struct node *node, void *copy, struct err *err)
 static int check_database(const struct discovery *d, size_t member, uint64_t size_max,
 			  struct err *err)
 {
-	scoped(mem) char *path =
-		mem_printf("%s/member/snap/db", d->cluster.members[member].data_dir);
+	scoped(mem) char *path = path_database(d->cluster.members[member].data_dir);
 	struct member_snapshot stream = { .deadline = deadline_in(COPY_MS),
 					  .allow_degraded = true,
 					  .file = path };
@@ -219,7 +218,7 @@ static int find_files(struct node *node, void *arg, struct err *err)
 		return 0;
 	if (node_run(node, argv(SH(databases), m->data_dir), deadline_in(LOOK_MS), &list, err))
 		return -1;
-	scoped(mem) char *live = mem_printf("%s/member/snap/db", m->data_dir);
+	scoped(mem) char *live = path_database(m->data_dir);
 	for (const char *at = buf_str(&list), *end; (end = strchr(at, '\n')) && count < FILES_MAX;
 	     at = end + 1) {
 		struct database_file file = { .node = node,
@@ -266,8 +265,7 @@ void database_files_find_aside(const struct discovery *d,
 		out[i] = (struct database_file){ .path = NULL };
 		for (const struct database_file *f = survey.files[i];
 		     f < survey.files[i] + FILES_MAX && f->path; f++) {
-			scoped(mem) char *live =
-				mem_printf("%s/member/snap/db", d->cluster.members[i].data_dir);
+			scoped(mem) char *live = path_database(d->cluster.members[i].data_dir);
 			if (!text_same(f->path, live) && f->written_at > out[i].written_at)
 				out[i] = *f;
 		}

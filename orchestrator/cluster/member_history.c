@@ -11,12 +11,6 @@
  */
 enum { LEAD = 64 };
 
-static void reader_scoped(struct wal_reader **reader)
-{
-	if (*reader)
-		(*reader)->source.free(&(*reader)->source);
-}
-
 static struct wal_reader *open_at(struct node *node, const struct member *member, uint64_t index,
 				  struct err *err)
 {
@@ -63,7 +57,7 @@ static int read_last(struct wal_reader *reader, const struct bolt_info *applied,
 struct history_end member_history_end(struct node *node, const struct member *member,
 				      const char *prefix, bool only_end, struct err *err)
 {
-	scoped(mem) char *path = mem_printf("%s/member/snap/db", member->data_dir);
+	scoped(mem) char *path = path_database(member->data_dir);
 	struct database_file file = { .node = node, .path = path };
 	struct bolt_info info;
 
@@ -74,7 +68,7 @@ struct history_end member_history_end(struct node *node, const struct member *me
 				   .applied = info.consistent_index,
 				   .db_size = info.db_size,
 				   .term = info.term };
-	scoped(reader) struct wal_reader *reader =
+	scoped(wal_reader) struct wal_reader *reader =
 		open_at(node, member, end.applied > LEAD ? end.applied - LEAD : 0, err);
 	if (!reader || (only_end && wal_reader_skip_to(reader, end.applied, err)) ||
 	    read_last(reader, &info, prefix, &end, err)) {
@@ -88,7 +82,7 @@ enum history_relation member_history_passes(struct node *node, const struct memb
 					    const char *prefix, uint64_t index, uint64_t term,
 					    uint64_t time)
 {
-	scoped(reader) struct wal_reader *reader =
+	scoped(wal_reader) struct wal_reader *reader =
 		open_at(node, member, index > LEAD ? index - LEAD : 0, NO_ERR);
 	struct lease_clock clock = { .prefix = prefix };
 	struct wal_entry entry;
@@ -112,7 +106,7 @@ enum history_relation member_history_find(struct node *node, const struct member
 
 	if (!wanted->index)
 		return HISTORY_UNKNOWN;
-	scoped(reader) struct wal_reader *reader = open_at(node, member, wanted->index, &err);
+	scoped(wal_reader) struct wal_reader *reader = open_at(node, member, wanted->index, &err);
 	const int got = reader ? reader->source.next(&reader->source, &entry, &err) : -1;
 	if (got < 0) {
 		log_at(1, "%s: %s", node->name, err.text);

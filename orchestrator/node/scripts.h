@@ -11,7 +11,7 @@ extern const char script_addresses[], script_can_hang_up[], script_control_plane
 	script_exist[], script_file_through[], script_find_processes[], script_find_program[],
 	script_guard[], script_hang_up[], script_has_open[], script_host_layers[],
 	script_link_image[], script_list_tools[], script_last_words[], script_missing_programs[],
-	script_old_wal[], script_oom_kill[], script_other_manifests[], script_compress_small[],
+	script_oom_kill[], script_other_manifests[], script_compress_small[],
 	script_compressed_grpc[], script_pod_log[], script_pod_signs[], script_read_texts[],
 	script_relay_fetch[], script_relay_offer[], script_scratch_make[], script_scratch_run[],
 	script_sha256[], script_unit_log[], script_decompress[], script_decompressor[],

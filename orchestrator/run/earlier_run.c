@@ -10,36 +10,13 @@ struct asking {
 	struct earlier_run *earlier;
 };
 
-uint64_t earlier_run_restored_cluster(struct node *node, const struct run_state *state)
-{
-	scoped(mem) char *wal = state->data_dir ? path_wal(state->data_dir, state->wal_dir) : NULL;
-	uint64_t member, cluster = 0;
-
-	/* before that the data in place may still be that from before the rollback */
-	if (!state->found || !wal || !run_type_find(state->ctx.playbook)->from_old_data ||
-	    state->phase < PHASE_ETCD_STARTED)
-		return 0;
-	return probe_wal_ids(node, wal, deadline_in(ASK_MS), &member, &cluster, NO_ERR) ? 0
-											: cluster;
-}
-
 static int read_run_on_node(struct node *node, void *arg, struct err *err)
 {
 	struct asking *asking = arg;
 	struct arena *arena = asking->view->hosts[node->index].arena;
-	struct run_state *state = &asking->earlier->states[node->index], target;
+	struct run_state *state = &asking->earlier->states[node->index];
 
-	if (run_state_read(node, asking->earlier->run, arena, deadline_in(ASK_MS), state, err))
-		return -1;
-	if (!state->found || !run_type_find(state->ctx.playbook)->from_old_data)
-		return 0;
-	asking->earlier->restored_cluster[node->index] = earlier_run_restored_cluster(node, state);
-	/* when the target's state cannot be read its voters are not known */
-	if (!run_state_read(node, state->ctx.target_run, arena, deadline_in(ASK_MS), &target,
-			    NO_ERR) &&
-	    target.found)
-		asking->earlier->target_voters[node->index] = target.voters_before;
-	return 0;
+	return run_state_read(node, asking->earlier->run, arena, deadline_in(ASK_MS), state, err);
 }
 
 /* The id of the cluster that serves once the run has succeeded; 0: not known. */
@@ -49,12 +26,8 @@ static uint64_t new_cluster_id(const struct earlier_run *earlier)
 	const struct run_state *record = earlier->record;
 	struct cluster made;
 
-	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
-		if (earlier->restored_cluster[i])
-			return earlier->restored_cluster[i];
 	const struct run_type *type = run_type_find(record ? record->ctx.playbook : NULL);
-	if (!record || type->spares_cluster || type->from_old_data ||
-	    !record->ctx.initial_cluster ||
+	if (!record || type->spares_cluster || !record->ctx.initial_cluster ||
 	    cluster_read_initial(record->ctx.initial_cluster, arena, &made, NO_ERR))
 		return 0;
 	return cluster_id(&made, record->ctx.token);

@@ -25,10 +25,6 @@ struct earlier_run {
 	const char *undecided;
 	const char *left_out; /* members of the run that --without leaves out; NULL: none */
 
-	/* of a rollback, by node */
-	const char *target_voters[CLUSTER_MEMBERS_MAX]; /* voters of the old data; NULL: unknown */
-	uint64_t restored_cluster[CLUSTER_MEMBERS_MAX]; /* see earlier_run_restored_cluster() */
-
 	struct journal_story journal; /* the local machine's; all 0: it has none of this run */
 };
 
@@ -41,12 +37,6 @@ int earlier_run_read(const struct discovery *view, struct earlier_run *out, stru
  */
 int earlier_run_merge(const struct discovery *discovery, const bool asked[],
 		      struct earlier_run *earlier, struct err *err);
-
-/*
- * The id of the cluster whose data a rollback has brought back on that node; 0: none yet, or not
- * known.
- */
-uint64_t earlier_run_restored_cluster(struct node *node, const struct run_state *state);
 
 /* What `resume` does with the run. */
 enum run_next {

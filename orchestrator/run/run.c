@@ -16,7 +16,7 @@ static int place_drill(struct cluster *cluster, const struct play_ctx *ctx, stru
 
 static const struct run_type types[] = {
 	{ "restore", .done = "restored" },
-	{ "rollback", .from_old_data = true, .done = "rolled back" },
+	{ "rollback", .steps_of = "restore", .done = "rolled back" },
 	{ "rebuild", .on_blank_hosts = true, .done = "rebuilt",
 	  .undone = "the hosts are blank again",
 	  .next = "Save a new snapshot now: the saved files name the old hosts." },

@@ -6,17 +6,14 @@
 
 #include "steps/step.h"
 
-/* No real cluster reaches this.  A node that claims more must not make the revision overflow. */
-#define REVISION_MAX ((uint64_t)1 << 53)
-
 /* False and NULL mean "as in a restore". */
 struct run_type {
 	const char *playbook;
-	bool spares_cluster; /* the cluster keeps its data and its id */
-	bool on_blank_hosts; /* there is no old data to lose, or to keep */
-	bool from_old_data;  /* the cluster gets the data and the ids from before another run */
-	bool always_undone;  /* if it stops half-way, it cannot be finished */
-	bool never_undone;   /* it can only be finished */
+	const char *steps_of; /* the playbook that it plays, if it has none of its own name */
+	bool spares_cluster;  /* the cluster keeps its data and its id */
+	bool on_blank_hosts;  /* there is no old data to lose, or to keep */
+	bool always_undone;   /* if it stops half-way, it cannot be finished */
+	bool never_undone;    /* it can only be finished */
 
 	const char *done;      /* in its result: "restored" */
 	const char *done_text; /* the same in its report, as a sentence */

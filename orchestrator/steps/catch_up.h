@@ -47,8 +47,18 @@ uint64_t catch_up_last_revision(const struct play_ctx *ctx, size_t members);
 step_fn catch_up_read_revision;
 
 /*
- * For wait-etcd: whether a new member at that revision has all that most old members had.  0 also
- * if the run does not catch up.  -1: UNSAFE.
+ * Whether data that starts at a revision may follow data of which clients have seen `seen` (0: not
+ * known).  An API server accepts a watch from a future revision, and stays silent.  -1: UNSAFE.
+ */
+int catch_up_check_start(uint64_t start, bool is_bumped, uint64_t seen, struct err *err);
+#define HINT_CANNOT_BUMP                                                                          \
+	"pass an etcdutl of 3.5.10 or later with --etcdutl FILE.  Or add --bump-revision=false, " \
+	"and afterwards restart every kubelet, kube-proxy, CoreDNS and operator"
+
+/*
+ * Whether a new member at that revision may serve.  If the run catches up, it must have all that
+ * most old members had.  Otherwise catch_up_check_start() decides, unless the user wants no bump.
+ * -1: UNSAFE.
  */
 int catch_up_check(const struct play_ctx *ctx, uint64_t revision, struct err *err);
 

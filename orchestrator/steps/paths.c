@@ -5,6 +5,11 @@ char *path_run(const struct play_ctx *ctx, const char *name)
 	return service_path(ctx->run, name);
 }
 
+char *path_database(const char *data_dir)
+{
+	return mem_printf("%s/member/snap/db", data_dir);
+}
+
 char *path_wal(const char *data_dir, const char *wal_dir)
 {
 	return wal_dir ? mem_strdup(wal_dir) : mem_printf("%s/member/wal", data_dir);
@@ -17,8 +22,7 @@ char *path_beside(const char *run, const char *dir, const char *kind, const char
 
 char *path_new_data(const struct play_ctx *ctx, const char *dir, const char *name)
 {
-	return ctx->target_run ? path_beside(ctx->target_run, dir, "before", name)
-			       : path_beside(ctx->run, dir, "restoring", name);
+	return path_beside(ctx->run, dir, "restoring", name);
 }
 
 bool path_is_plain(const char *path)

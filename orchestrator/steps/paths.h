@@ -17,6 +17,9 @@
 char *path_run(const struct play_ctx *ctx,
 	       const char *name); /* RUNS/RUN/name; NULL: the directory */
 
+/* The database file in a data dir. */
+char *path_database(const char *data_dir);
+
 /* The directory of the live WAL: wal_dir, or DATA-DIR/member/wal if that is NULL. */
 char *path_wal(const char *data_dir, const char *wal_dir);
 
@@ -26,10 +29,7 @@ char *path_wal(const char *data_dir, const char *wal_dir);
  */
 char *path_beside(const char *run, const char *dir, const char *kind, const char *name);
 
-/*
- * The same for the data that will be swapped in: .restoring-RUN, or in a rollback .before-TARGET of
- * the run that is rolled back.
- */
+/* The same for the data that will be swapped in, which is in .restoring-RUN. */
 char *path_new_data(const struct play_ctx *ctx, const char *dir, const char *name);
 
 /*

@@ -19,6 +19,9 @@
 
 enum { RUN_ID_SIZE = 24, TOKEN_SIZE = 64, HOLDER_SIZE = 33 };
 
+/* No real cluster reaches this.  A node that claims more must not make the revision overflow. */
+#define REVISION_MAX ((uint64_t)1 << 53)
+
 /* The result of one check of check-nodes. */
 struct check {
 	const char *name; /* "space" */
@@ -42,10 +45,7 @@ struct play_node {
 	 */
 	const struct tree *joined_later;
 
-	/*
-	 * the ids that etcd must have after the run: predicted from the token, or read from the old
-	 * data of a rollback
-	 */
+	/* the ids that etcd must have after the run, as predicted from the token */
 	uint64_t expected_member, expected_cluster;
 
 	/* set by check-nodes, which stops at the first check that the node does not answer */
@@ -58,7 +58,7 @@ struct play_node {
 	char tool_source[200];    /* where the restore tool was found, in words */
 
 	/*
-	 * set by check-kept: disk usage of what rollback or clean will touch, and when the old data
+	 * set by measure-kept: disk usage of what clean will remove, and when the old data
 	 * was put aside
 	 */
 	uint64_t old_data_bytes;
@@ -82,19 +82,14 @@ struct play_node {
 	uint64_t found_member, found_cluster;
 	uint32_t hash;
 	bool hash_proved; /* it is the snapshot's */
-	uint64_t revision, raft_index;
+	uint64_t revision;
 
 	/* set by clear-alarms */
 	unsigned alarms_left;  /* ETCD_ALARM_ flags, of the whole cluster */
 	char alarm_error[160]; /* why etcd refused to clear one; "": it did not refuse */
 
-	/* set by wait-etcd and compare-etcd: etcd's auth refuses to tell us the hash */
+	/* set by wait-etcd: etcd's auth refuses to tell us the hash */
 	bool hash_refused;
-	/*
-	 * set by compare-etcd in that case: log entries applied, and the lowest and highest
-	 * revision they can stand for
-	 */
-	uint64_t applied, revision_min, revision_max;
 
 	bool leases_dropped;   /* set by drop-leases: no lease from before the run is left */
 	bool controllers_work; /* set by wait-controllers: each was seen to hold its lease */
@@ -297,7 +292,7 @@ int snapshot_missing(struct node *, const struct play_ctx *, uint64_t, bool *mis
 step_fn step_swap_data, step_swap_data_back;
 
 /* step_old_data.c */
-step_fn step_check_old_data, step_measure_old_data, step_drop_old_data, step_drop_emptied;
+step_fn step_check_old_data, step_measure_old_data, step_drop_old_data;
 int evaluate_check_old_data(const struct play_ctx *, struct err *);
 
 /* step_member.c */
@@ -333,10 +328,10 @@ int services_ensure_stopped(struct node *node, const struct play_ctx *ctx, uint6
 			    struct err *err);
 
 /* step_etcd.c */
-step_fn step_wait_etcd, step_wait_old_etcd, step_wait_survivor, step_compare_etcd;
+step_fn step_wait_etcd, step_wait_survivor;
 /*
  * The loop of these: waits until the member has the expected ids, voters and a leader, and passes
- * `check` (NULL: nothing more).  gave_up is asked after each failure; true ends the wait with err.
+ * `check`.  gave_up is asked after each failure; true ends the wait with err.
  */
 struct etcd_client;
 struct etcd_status;
@@ -348,7 +343,6 @@ int wait_member(struct node *node, const struct play_ctx *ctx, member_check *che
 		member_gave_up *gave_up, uint64_t deadline, struct err *err);
 member_check member_has_snapshot; /* its data and its alarms are the snapshot's */
 int evaluate_wait_etcd(const struct play_ctx *, struct err *);
-int evaluate_compare_etcd(const struct play_ctx *, struct err *);
 
 /* step_alarms.c */
 step_fn step_clear_alarms, step_list_alarms;
@@ -368,8 +362,7 @@ int apiserver_ask_ready(struct node *node, const struct play_node *self, uint64_
 
 /* step_controllers.c */
 step_fn step_drop_backup_jobs;
-step_fn step_drop_leases, step_drop_old_leases, step_restart_kubelets, step_wait_controllers,
-	step_check_cluster;
+step_fn step_drop_leases, step_drop_old_leases, step_wait_controllers, step_check_cluster;
 
 /* step_drill.c */
 step_fn step_check_drill, step_start_drill, step_wait_drill, step_stop_drill, step_prove_drill,

@@ -428,8 +428,7 @@ static int check_others_are_down(struct node *node, const struct play_ctx *ctx, 
 int step_check_survivor(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
-	scoped(mem) char *path =
-		mem_printf("%s/member/snap/db", play_node(ctx, node)->member->data_dir);
+	scoped(mem) char *path = path_database(play_node(ctx, node)->member->data_dir);
 	struct database_file file = { .node = node, .path = path };
 	struct bolt_info info;
 	bool in_place;
@@ -454,10 +453,23 @@ uint64_t catch_up_last_revision(const struct play_ctx *ctx, size_t members)
 		size_t reached = 0;
 		for (size_t k = 0; k < ctx->cluster->count; k++)
 			reached += ctx->nodes[k].last_revision >= revision;
-		if (reached >= members && revision > highest)
+		if (reached >= members && revision > highest && revision <= REVISION_MAX)
 			highest = revision;
 	}
 	return highest;
+}
+
+int catch_up_check_start(uint64_t start, bool is_bumped, uint64_t seen, struct err *err)
+{
+	if (is_bumped ? start > seen : start >= seen)
+		return 0;
+	err_set(err, ERR_UNSAFE,
+		"the new data starts at revision %llu, but clients may have seen %llu, and would "
+		"miss changes",
+		(unsigned long long)start, (unsigned long long)seen);
+	return err_hint(err, "%s",
+			is_bumped ? "run the command again, so that it bumps further"
+				  : HINT_CANNOT_BUMP);
 }
 
 /* One member may be the damaged one, with any revision. */
@@ -467,6 +479,10 @@ int catch_up_check(const struct play_ctx *ctx, uint64_t revision, struct err *er
 	const uint64_t reached = revision >= bumped ? revision - ctx->bump_revision : revision;
 	const uint64_t last = catch_up_last_revision(ctx, ctx->cluster->count / 2 + 1);
 
+	if (!ctx->catch_up_after.index && ctx->bump_revision)
+		return catch_up_check_start(revision >= bumped ? bumped : ctx->snapshot_revision,
+					    revision >= bumped, catch_up_last_revision(ctx, 1),
+					    err);
 	if (!ctx->catch_up_after.index || reached >= last)
 		return 0;
 	err_set(err, ERR_UNSAFE,

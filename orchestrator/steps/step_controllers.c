@@ -262,12 +262,3 @@ int step_check_cluster(struct node *node, const struct play_ctx *ctx, uint64_t d
 			 &self->error);
 	return 0;
 }
-
-int step_restart_kubelets(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			  struct err *err)
-{
-	(void)ctx;
-	return node_run(node, argv("systemctl", "restart", "kubelet"), deadline, NULL, err)
-		       ? log_and_continue(node, "restarting kubelet", err)
-		       : 0;
-}

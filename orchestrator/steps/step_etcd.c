@@ -113,8 +113,7 @@ static int check_member(struct etcd_client *client, struct play_node *self,
 	    cluster_check_members(&ids, &members, err))
 		return -1;
 	self->revision = status.revision;
-	self->raft_index = status.raft_index;
-	return check ? check(client, self, ctx, &status, step_deadline, err) : 0;
+	return check(client, self, ctx, &status, step_deadline, err);
 }
 
 int wait_member(struct node *node, const struct play_ctx *ctx, member_check *check,
@@ -177,13 +176,6 @@ int step_wait_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadl
 	return wait_service(node, ctx, member_has_snapshot, deadline, err);
 }
 
-/* Old data may have alarms, and its revisions may still differ: compare-etcd checks it. */
-int step_wait_old_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		       struct err *err)
-{
-	return wait_service(node, ctx, NULL, deadline, err);
-}
-
 static int has_last_revision(struct etcd_client *client, struct play_node *self,
 			     const struct play_ctx *ctx, const struct etcd_status *status,
 			     uint64_t deadline, struct err *err)
@@ -215,127 +207,4 @@ int evaluate_wait_etcd(const struct play_ctx *ctx, struct err *err)
 				       ctx->cluster->members[0].name, ctx->cluster->members[i].name,
 				       ctx->nodes[0].hash, ctx->nodes[i].hash);
 	return 0;
-}
-
-/* The highest log index that any member reported to wait-etcd. */
-static uint64_t highest_raft_index(const struct play_ctx *ctx)
-{
-	uint64_t most = 0;
-
-	for (size_t i = 0; i < ctx->cluster->count; i++)
-		if (ctx->nodes[i].raft_index > most)
-			most = ctx->nodes[i].raft_index;
-	return most;
-}
-
-static int check_same_member(const struct play_node *self, const struct etcd_status *status,
-			     struct err *err)
-{
-	if (status->member_id == self->found_member && status->cluster_id == self->found_cluster)
-		return 0;
-	return err_set(
-		err, ERR_UNSAFE, "etcd is now member %llx of cluster %llx, but was %llx of %llx",
-		(unsigned long long)status->member_id, (unsigned long long)status->cluster_id,
-		(unsigned long long)self->found_member, (unsigned long long)self->found_cluster);
-}
-
-/*
- * Where etcd's auth refuses the hash, Status must do: waits until the member has applied every log
- * entry that any member knew of, and notes its revision.  Somebody may write between the two
- * figures, so the revision lies between that of the last answer and that of the one before.
- */
-static int compare_by_status(struct etcd_client *client, struct node *node,
-			     const struct play_ctx *ctx, uint64_t deadline, struct err *err)
-{
-	struct play_node *self = play_node(ctx, node);
-	uint64_t wanted = highest_raft_index(ctx);
-	struct etcd_status before, now;
-
-	if (etcd_status(client, deadline, &before, err))
-		return -1;
-	for (;; before = now) {
-		if (etcd_status(client, deadline, &now, err) || check_same_member(self, &now, err))
-			return -1;
-		if (now.raft_applied >= wanted)
-			break;
-		if (now_ms() >= deadline)
-			return err_set(err, ERR_TIMEOUT,
-				       "the member has applied only %llu of %llu log entries",
-				       (unsigned long long)now.raft_applied,
-				       (unsigned long long)wanted);
-		if (probe_pause(node, POLL_MS, err))
-			return -1;
-	}
-	self->applied = now.raft_applied;
-	self->revision_min = before.revision;
-	self->revision_max = now.revision;
-	return 0;
-}
-
-int step_compare_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		      struct err *err)
-{
-	struct play_node *self = play_node(ctx, node);
-	uint64_t lowest = UINT64_MAX;
-	struct etcd_hash hash = { .hash = 0 };
-	scoped(etcd_client) struct etcd_client *client =
-		etcd_client_new(node, self->member, deadline, err);
-
-	for (size_t i = 0; i < ctx->cluster->count; i++)
-		if (ctx->nodes[i].revision && ctx->nodes[i].revision < lowest)
-			lowest = ctx->nodes[i].revision;
-	self->hash_refused = false;
-	if (!client)
-		return -1;
-	if (etcd_hashkv(client, lowest, deadline, &hash, err)) {
-		if (!etcd_refused_by_auth(err))
-			return -1;
-		*err = ERR_INIT;
-		self->hash_refused = true;
-	}
-	self->hash = hash.hash;
-	return self->hash_refused ? compare_by_status(client, node, ctx, deadline, err) : 0;
-}
-
-/*
- * Members without a hash: one that has applied as many log entries as another cannot have a lower
- * revision.
- */
-static int evaluate_revisions(const struct play_ctx *ctx, struct err *err)
-{
-	for (size_t i = 0; i < ctx->cluster->count; i++)
-		for (size_t k = 0; k < ctx->cluster->count; k++) {
-			const struct play_node *a = &ctx->nodes[i], *b = &ctx->nodes[k];
-			if (!a->hash_refused || !b->hash_refused || a->applied > b->applied ||
-			    a->revision_min <= b->revision_max)
-				continue;
-			return err_set(
-				err, ERR_UNSAFE,
-				"%s and %s have different data (revisions %llu and %llu after "
-				"%llu and %llu log entries)",
-				a->member->name, b->member->name,
-				(unsigned long long)a->revision_min,
-				(unsigned long long)b->revision_max, (unsigned long long)a->applied,
-				(unsigned long long)b->applied);
-		}
-	return 0;
-}
-
-/* A member that cannot be compared with the others may have other data. */
-int evaluate_compare_etcd(const struct play_ctx *ctx, struct err *err)
-{
-	const char *answered = NULL, *refused = NULL;
-
-	for (size_t i = 0; i < ctx->cluster->count; i++)
-		*(ctx->nodes[i].hash_refused ? &refused : &answered) =
-			ctx->cluster->members[i].name;
-	if (!refused || !answered)
-		return evaluate_wait_etcd(ctx, err) ? -1 : evaluate_revisions(ctx, err);
-	err_set(err, ERR_UNSAFE,
-		"%s refuses HashKV because of etcd's auth, and %s does not: their data cannot be "
-		"compared",
-		refused, answered);
-	return err_hint(err,
-			"the certificates of all members must name users with the role root, or "
-			"none of them");
 }

@@ -4,6 +4,7 @@
  */
 #include "base/mem.h"
 #include "service/probe.h"
+#include "steps/catch_up.h"
 #include "steps/paths.h"
 #include "steps/restore_tool.h"
 #include "steps/run_state.h"
@@ -77,7 +78,7 @@ static int restore_snapshot(struct node *node, const struct play_ctx *ctx, const
 	const struct member *member = play_node(ctx, node)->member;
 	scoped(mem) char *tool = restore_tool_path(ctx, play_node(ctx, node));
 	scoped(mem) char *file =
-		ctx->survivor ? mem_printf("%s/member/snap/db", member->data_dir)
+		ctx->survivor ? path_database(member->data_dir)
 			      : path_beside(ctx->run, member->data_dir, "snapshot", "snapshot.db");
 	scoped(mem) char *bump = mem_printf("%llu", (unsigned long long)ctx->bump_revision);
 	struct args restore = tool_args(node, !ctx->survivor, tool), defrag = restore;
@@ -211,6 +212,12 @@ int step_build_member(struct node *node, const struct play_ctx *ctx, uint64_t de
 		return -1;
 	if (built)
 		return 0;
+	if (ctx->bump_revision && !ctx->catch_up_after.index && !ctx->rebuild &&
+	    !play_node(ctx, node)->tool_can_bump) {
+		err_set(err, ERR_UNSAFE,
+			"the restore tool cannot bump revisions, so clients would miss changes");
+		return err_hint(err, HINT_CANNOT_BUMP);
+	}
 	if (step_drop_member(node, ctx, deadline, err) ||
 	    restore_snapshot(node, ctx, staged, wal_staged, deadline, err) ||
 	    copy_owner(node, member, inner, deadline, err) ||

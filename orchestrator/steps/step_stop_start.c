@@ -314,8 +314,8 @@ int step_stop_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadl
  * (etcd 3.5 to 3.7, server/etcdserver/corrupt.go).  A peer that is down costs no time.
  *
  * Members can still load their databases side by side, if their hosts close those connections:
- * to the member the peer is then down, as it would be if they took turns.  wait-etcd and
- * compare-etcd compare the hashes.  A member has passed its check when it serves metrics.
+ * to the member the peer is then down, as it would be if they took turns.  wait-etcd
+ * compares the hashes.  A member has passed its check when it serves metrics.
  */
 bool etcd_starts_one_by_one(const struct play_ctx *ctx)
 {

@@ -1,7 +1,4 @@
-/*
- * The new data comes from .restoring-RUN, or in a rollback from .before-TARGET.  The old data goes
- * to .before-RUN.
- */
+/* The new data comes from .restoring-RUN, and the old data goes to .before-RUN. */
 #include "steps/swap_data.h"
 
 #include "base/log.h"

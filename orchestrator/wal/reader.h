@@ -29,6 +29,12 @@ struct wal_reader {
  */
 struct wal_reader *wal_reader_open(struct node *node, const char *directory, struct err *err);
 
+static inline void wal_reader_scoped(struct wal_reader **reader)
+{
+	if (*reader)
+		(*reader)->source.free(&(*reader)->source);
+}
+
 /*
  * Before the first next(): skips most of what lies before that entry, unread and so unchecked.
  * This pays for one of the last entries, as a file has 64 MB.  -1: FILE or the node's error.

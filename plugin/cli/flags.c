@@ -101,6 +101,12 @@ const struct flag change_flags[] = {
 	{ 0 },
 };
 
+const struct flag going_back_flags[] = {
+	{ GROUP_ACTION, "bump-revision", 0, FLAG_CHOICE, OPTION(plan.bump_revision), "true|false",
+	  "Bump revision numbers, so that controllers notice the change (default: true)" },
+	{ 0 },
+};
+
 const struct flag restoring_flags[] = {
 	{ GROUP_ACTION, "etcdutl", 0, FLAG_TEXT, OPTION(plan.etcdutl), "FILE",
 	  "Copy this etcdutl to the nodes (default: take it from etcd's image, or from the node's "

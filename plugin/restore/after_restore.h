@@ -107,8 +107,7 @@ void after_restore_rights_end(const struct after_restore *after);
 /*
  * After a restore that succeeded: says what could not be compared and what is left to do.  It first
  * waits, half a minute at most, until API servers that are gone are no longer announced, and
- * restarts the kubelets of --restart-kubelets.  After a rollback there is nothing to wait for.
+ * restarts the kubelets of --restart-kubelets.
  */
 void after_restore_end(const struct plan_settings *settings, struct plan *plan,
 		       const struct discovery *discovery);
-void after_rollback_end(const struct plan *plan);

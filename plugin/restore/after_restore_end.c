@@ -87,18 +87,16 @@ static void say_hash(const struct play_ctx *ctx, struct arena *arena)
 			where = arena_join_list(arena, where, ", ", node->member->node);
 		unproved |= node->revision && !node->hash_refused && !node->hash_proved;
 	}
-	if (unproved && !ctx->target_run)
+	if (unproved)
 		print_notice("The members' HashKV was compared with each other, but not with the "
 			     "snapshot's.  Every member was built from it, by its SHA-256.");
 	if (!where)
 		return;
 	print_notice("HashKV was not compared on %s: etcd's auth is on, and the member's "
-		     "certificate lacks the root role.  %s  To compare it: "
+		     "certificate lacks the root role.  Every member was built from the same file, "
+		     "by its SHA-256.  To compare it: "
 		     "etcdctl endpoint hashkv --cluster, as a user with that role.",
-		     where,
-		     ctx->target_run
-			     ? "Ids, entries of the WAL and revisions were compared instead."
-			     : "Every member was built from the same file, by its SHA-256.");
+		     where);
 }
 
 /* What is not known because another process began the run. */
@@ -133,8 +131,6 @@ static void say_alarms(const struct play_ctx *ctx)
 		      left == ETCD_ALARM_NOSPACE
 			      ? "To make room and clear it: kubectl etcd-backup defrag"
 			      : "On a node: etcdctl alarm disarm; then kubectl etcd-backup status");
-	if (ctx->target_run) /* how much room there is was only looked at for a restore */
-		return;
 	for (size_t i = 0; i < ctx->cluster->count; i++) {
 		const struct play_node *node = &ctx->nodes[i];
 		if (node->alarm_error[0])
@@ -262,15 +258,4 @@ void after_restore_end(const struct plan_settings *settings, struct plan *plan,
 			"Deleted nodes have reappeared.  Remove them with kubectl delete node: "
 			"%s",
 			name_set_text(&after->returning_nodes, SHOWN, plan->arena));
-}
-
-void after_rollback_end(const struct plan *plan)
-{
-	say_unseen(&plan->ctx, true);
-	say_hash(&plan->ctx, plan->arena);
-	say_alarms(&plan->ctx);
-	print_notice("A rollback lowers the revision numbers, so kubelets can miss changes.  "
-		     "Run this on each worker node, if you have any: systemctl restart kubelet");
-	print_notice("Save a new snapshot now: your newest one may hold what you have just "
-		     "undone.  For a store: kubectl etcd-backup save --to STORE");
 }

@@ -6,6 +6,7 @@
 #include "cluster/member_state.h"
 #include "cluster/signer_check.h"
 #include "kube/kube_api.h"
+#include "pitr/kept_data.h"
 #include "plugin/cli/open_at.h"
 #include "plugin/restore/with_files.h"
 #include "steps/catch_up.h"
@@ -13,6 +14,7 @@
 #include "store/verify.h"
 
 enum { FRONT_SLICE_MS = 3000, ASK_MS = 10 * 1000, OLD_DATA_MS = 60 * 1000, BUMPS_MAX = 16 };
+enum { REPLAY_MS = 6 * 3600 * 1000 };
 
 void plan_begin(struct plan *plan)
 {
@@ -87,6 +89,28 @@ int plan_open(const struct plan_settings *settings, const char *name, struct pla
 		plan_release(plan);
 		return -1;
 	}
+	plan->ctx.snapshot_path = plan->snapshot.path;
+	return 0;
+}
+
+int plan_open_kept(const struct plan_settings *settings, struct plan *plan,
+		   struct discovery *discovery, struct err *err)
+{
+	const char *run = plan->ctx.target_run;
+	const struct scratch_settings scratch = { .etcd = settings->pitr->etcd,
+						  .etcdutl = settings->etcdutl,
+						  .deadline = deadline_in(REPLAY_MS) };
+
+	if (plan_check_old_data(plan, run, discovery->fleet, err) ||
+	    with_files_assume_kept(run, discovery, err))
+		return -1;
+	if (kept_data_snapshot(discovery, run, &scratch, &plan->snapshot, err) ||
+	    plan_read_keys(plan, err) || read_snapshot(settings, plan, err))
+		return err->code != ERR_CORRUPT
+			       ? -1
+			       : err_hint(err,
+					  "restore to a point before that run instead: kubectl "
+					  "etcd-backup restore --at TIME");
 	plan->ctx.snapshot_path = plan->snapshot.path;
 	return 0;
 }
@@ -422,7 +446,8 @@ static int check_old_data_on_node(struct node *node, void *arg, struct err *err)
 		       : 0;
 }
 
-int plan_check_old_data(const struct plan *plan, struct fleet *fleet, struct err *err)
+int plan_check_old_data(const struct plan *plan, const char *run, struct fleet *fleet,
+			struct err *err)
 {
 	/* Work on copies: the check stores the ids of the old data in them. */
 	struct play_ctx ctx = plan->ctx;
@@ -430,7 +455,7 @@ int plan_check_old_data(const struct plan *plan, struct fleet *fleet, struct err
 
 	memcpy(nodes, plan->nodes, sizeof(nodes));
 	ctx.nodes = nodes;
-	ctx.target_run = ctx.run;
+	ctx.target_run = run;
 	if (fleet_run(fleet, check_old_data_on_node, &ctx, NULL, err))
 		return -1;
 	return evaluate_check_old_data(&ctx, err);

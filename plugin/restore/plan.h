@@ -87,6 +87,13 @@ int plan_open(const struct plan_settings *settings, const char *name, struct pla
  */
 int plan_read_keys(struct plan *plan, struct err *err);
 
+/*
+ * For a rollback, after plan_members: as the two above, with the data that ctx.target_run has kept.
+ * -1 also as plan_check_old_data() and kept_data_snapshot().
+ */
+int plan_open_kept(const struct plan_settings *settings, struct plan *plan,
+		   struct discovery *discovery, struct err *err);
+
 /* The snapshot's metadata; NULL: there is none. */
 static inline const struct metadata *plan_metadata(const struct plan *plan)
 {
@@ -215,10 +222,11 @@ void plan_show_downtime(const struct play_ctx *ctx);
 const char *plan_no_answer(const struct discovery *discovery);
 
 /*
- * Call after the swap: checks the old data of this run on every node, as a rollback would.
+ * Checks that every node has the data that `run` has replaced.  That may be the plan's own run.
  * -1: UNSAFE, it is missing or damaged; other codes: a node could not be asked.
  */
-int plan_check_old_data(const struct plan *plan, struct fleet *fleet, struct err *err);
+int plan_check_old_data(const struct plan *plan, const char *run, struct fleet *fleet,
+			struct err *err);
 
 /* The first line of the run's journal, in the plan's arena. */
 struct tree *plan_header(const struct plan *plan);

@@ -39,12 +39,12 @@ static void show_restore(struct operation_ctx *c)
 	plan_show(c->plan, c->view, c->opts->print.output == OUTPUT_WIDE);
 }
 
-static struct tree *describe_restore(struct operation_ctx *c)
+struct tree *restore_describe(struct operation_ctx *c)
 {
 	return plan_document(c->plan, &c->book, &c->checks);
 }
 
-static int finish_restore(struct operation_ctx *c, struct err *err)
+int restore_finish(struct operation_ctx *c, struct err *err)
 {
 	const struct tree *ignored = c->plan->ctx.ignored_checks;
 
@@ -58,9 +58,9 @@ static int finish_restore(struct operation_ctx *c, struct err *err)
 const struct operation restore_operation = { plan_restore,
 					     check_restore,
 					     show_restore,
-					     describe_restore,
+					     restore_describe,
 					     .end = after_restore_end,
-					     .finish = finish_restore };
+					     .finish = restore_finish };
 
 int restore_run(const struct options *opts, const struct tree *own, struct err *err)
 {
@@ -89,9 +89,6 @@ static const struct flag restore_flags[] = {
 	  "Also put back the manifests that were saved with the snapshot, to undo an upgrade" },
 	{ GROUP_ACTION, "keep-alarms", 0, FLAG_BOOL, OPTION(plan.keep_alarms), NULL,
 	  "Keep a NOSPACE alarm of the snapshot (default: clear it when there is room)" },
-	{ GROUP_ACTION, "bump-revision", 0, FLAG_CHOICE, OPTION(plan.bump_revision), "true|false",
-	  "Bump revision numbers, so that controllers notice the change (default: true, where "
-	  "etcdutl can)" },
 	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "wide|json|yaml|name",
 	  "wide: more detail; json, yaml: the plan of --dry-run; name: only the run's name" },
 	{ GROUP_OUTPUT, "no-headers", 0, FLAG_BOOL, OPTION(print.no_headers), NULL,
@@ -137,9 +134,9 @@ const struct command restore_command = {
 		"  # Write a plan, and restore only while it still holds\n"
 		"  kubectl etcd-backup restore prod.db --dry-run=server -o yaml > plan.yaml\n"
 		"  kubectl etcd-backup restore prod.db --plan plan.yaml --yes\n",
-	.flags = { change_flags, pitr_flags, restore_flags, ignore_flags, restoring_flags,
-		   snapshot_flags, new_base_flags, skip_hash_flags, report_flags, ssh_flags,
-		   cluster_flags, s3_flags },
+	.flags = { change_flags, pitr_flags, restore_flags, going_back_flags, ignore_flags,
+		   restoring_flags, snapshot_flags, new_base_flags, skip_hash_flags, report_flags,
+		   ssh_flags, cluster_flags, s3_flags },
 	.ignorable = { "origin", "signature", "alarms", "version", "encryption",
 		       "unlisted-members" },
 	.run = cmd_restore,

@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 
-enum { PULL_MS = 10 * 60 * 1000 };
+enum { READ_MS = 30 * 1000, PULL_MS = 10 * 60 * 1000 };
 
 static const struct pki_host *find_own(const struct pki_archive *archive, const struct member *now,
 				       const struct host *found)
@@ -27,12 +27,61 @@ static const struct pki_host *find_own(const struct pki_archive *archive, const 
 	return NULL;
 }
 
+static void assume_pods(struct discovery *d, size_t i, const struct member *etcd,
+			const struct apiserver *api)
+{
+	struct member *member = &d->cluster.members[i];
+	struct host then = d->hosts[i];
+
+	if (!text_same(member->image, etcd->image)) {
+		member->image = arena_strdup(d->arena, etcd->image);
+		member->version = arena_strdup(d->arena, etcd->version);
+		then.gets_other_image = true;
+	}
+	then.api.version = arena_strdup(d->arena, api->version);
+	then.api.encrypts = api->encrypts;
+	then.api.encryption_config = arena_strdup(d->arena, api->encryption_config);
+	discover_assume_host(d, i, then);
+}
+
+/* *out stays as it is if the run has not kept that manifest. */
+static int read_kept_pod(struct host *host, const char *run, const char *pod,
+			 const struct tree **out, struct err *err)
+{
+	scoped(mem) char *path = path_of_run(run, "originals", pod);
+	scoped(buf) struct buf text = BUF_INIT(MANIFEST_MAX);
+	bool is_kept;
+
+	if (node_exists(&host->node, path, deadline_in(READ_MS), &is_kept, err))
+		return -1;
+	if (is_kept && !node_read(&host->node, path, deadline_in(READ_MS), &text, err))
+		*out = yaml_parse(host->arena, buf_str(&text), text.len, MANIFEST_MAX, err);
+	return is_kept && !*out ? -1 : 0;
+}
+
+int with_files_assume_kept(const char *run, struct discovery *d, struct err *err)
+{
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
+		struct host *host = &d->hosts[i];
+		const struct tree *etcd_pod = NULL, *api_pod = NULL;
+		struct member etcd = d->cluster.members[i];
+		struct apiserver api = host->api;
+		if (read_kept_pod(host, run, "etcd", &etcd_pod, err) ||
+		    read_kept_pod(host, run, "kube-apiserver", &api_pod, err) ||
+		    (etcd_pod && static_pod_member(host->arena, etcd_pod, &etcd, err)) ||
+		    (api_pod && static_pod_apiserver(host->arena, api_pod, &api, err)))
+			return err_in(err, "%s: the manifests from before run %s", host->node.name,
+				      run);
+		assume_pods(d, i, &etcd, &api);
+	}
+	return 0;
+}
+
 static int use_host(const struct pki_archive *archive, size_t i, struct arena *arena,
 		    struct discovery *d, struct repair_node *out, struct err *err)
 {
 	const struct host *found = &d->hosts[i];
-	struct host then = *found;
-	struct member *member = &d->cluster.members[i];
+	const struct member *member = &d->cluster.members[i];
 	const bool has_etcd_pod = found->read && !member->unit;
 	const struct pki_host *old = find_own(archive, member, found);
 
@@ -54,15 +103,7 @@ static int use_host(const struct pki_archive *archive, size_t i, struct arena *a
 			tree_set_string(arena, out->run_files,
 					arena_printf(arena, INCOMING "/%s.yaml", *pod), text);
 	}
-	if (has_etcd_pod && !text_same(member->image, old->member.image)) {
-		member->image = arena_strdup(d->arena, old->member.image);
-		member->version = arena_strdup(d->arena, old->member.version);
-		then.gets_other_image = true;
-	}
-	then.api.version = arena_strdup(d->arena, old->api.version);
-	then.api.encrypts = old->api.encrypts;
-	then.api.encryption_config = arena_strdup(d->arena, old->api.encryption_config);
-	discover_assume_host(d, i, then);
+	assume_pods(d, i, has_etcd_pod ? &old->member : member, &old->api);
 	return 0;
 }
 

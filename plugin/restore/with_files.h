@@ -16,6 +16,12 @@ int with_files_use(const struct snapshot_settings *settings, const struct snapsh
 		   struct plan *plan, struct discovery *d, struct err *err);
 
 /*
+ * For a rollback: gives the discovery the images and versions of the manifests that `run` has kept.
+ * -1: CONFIG, or as node_read().
+ */
+int with_files_assume_kept(const char *run, struct discovery *d, struct err *err);
+
+/*
  * Pulls their images where needed, and warns of a kubelet that is too new.  -1: UNSAFE, or as
  * node_run.
  */

@@ -95,7 +95,7 @@ static bool can_serve(const struct run_settings *settings, const struct cluster 
 	const char *voters[CLUSTER_MEMBERS_MAX];
 
 	for (size_t i = 0; i < cluster->count; i++)
-		voters[i] = back ? earlier->states[i].voters_before : earlier->target_voters[i];
+		voters[i] = back ? earlier->states[i].voters_before : NULL;
 	return cluster_has_quorum(cluster, voters, count);
 }
 
@@ -232,8 +232,8 @@ int find_run_check_target(const struct cluster *cluster, const struct earlier_ru
 	if (cluster_has_all_voters(cluster, voters))
 		return 0;
 	err_set(err, ERR_UNSAFE,
-		"the data from before run %s has members that are on none of these nodes: it may "
-		"get no quorum",
+		"the data from before run %s has members that are on none of these nodes: they may "
+		"have later writes",
 		target->run);
 	return err_hint(
 		err, "restore a snapshot from that time instead; the old data stays on the nodes");

@@ -17,7 +17,6 @@ struct node_runs {
 	size_t count, older;
 	char names[RUNS_MAX][RUN_ID_SIZE];
 	struct run_state states[RUNS_MAX];
-	uint64_t restored_cluster[RUNS_MAX]; /* see struct earlier_run; only for locked runs */
 	struct old_data old_data[RUNS_MAX];
 	const char *unread[RUNS_MAX]; /* why its state is not known; NULL: it is */
 };
@@ -91,11 +90,8 @@ static int list_runs_on_node(struct node *node, void *arg, struct err *err)
 		struct err bad = ERR_INIT;
 		struct run_state *state = &own->states[i];
 		if (!run_state_read(node, own->names[i], arena, deadline, state, &bad) &&
-		    !read_old_data(node, own->names[i], state, deadline, &own->old_data[i], &bad)) {
-			own->restored_cluster[i] =
-				state->locked ? earlier_run_restored_cluster(node, state) : 0;
+		    !read_old_data(node, own->names[i], state, deadline, &own->old_data[i], &bad))
 			continue;
-		}
 		if (node_is_lost(&bad)) {
 			*err = bad;
 			return -1;
@@ -197,7 +193,6 @@ static void add_run(const struct asking *asking, const char *name, struct run_li
 			asked[n] = !own->unread[i];
 			bytes = own->old_data[i].bytes;
 			one->old_data_unusable |= own->old_data[i].unusable;
-			one->earlier.restored_cluster[n] = own->restored_cluster[i];
 			if (asked[n])
 				one->earlier.states[n] = own->states[i];
 			else

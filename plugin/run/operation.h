@@ -57,6 +57,10 @@ struct operation {
 	int (*finish)(struct operation_ctx *c, struct err *err);
 };
 
+/* The parts of a restore that a rollback shares. */
+struct tree *restore_describe(struct operation_ctx *c);
+int restore_finish(struct operation_ctx *c, struct err *err);
+
 /* The operation of a playbook; that of a restore for a name that is not known. */
 const struct operation *operation_find(const char *playbook);
 

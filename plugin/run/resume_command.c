@@ -30,6 +30,11 @@ static int check_snapshot_on_nodes(struct play_ctx *ctx, struct fleet *fleet, st
 		return 0;
 	if (err->code != ERR_UNSAFE)
 		return -1;
+	if (ctx->target_run)
+		return err_hint(
+			err,
+			"no data was replaced; begin again: resume %s --undo; then: rollback %s",
+			ctx->run, ctx->target_run);
 	return err_hint(err,
 			"nothing was changed; name the snapshot again: resume %s SNAPSHOT; or go "
 			"back: resume %s --undo",
@@ -97,11 +102,11 @@ static void show_what_is_lost(struct plan *plan, const struct discovery *discove
 	print_notice("The run has replaced nothing yet.  Going on replaces all data of cluster "
 		     "\"%s\", %s what was written since the run stopped.",
 		     discovery->cluster.name, ctx->catch_up_after.index ? "but keeps" : "also");
+	plan_measure_again(plan, discovery);
 	if (ctx->target_run) {
 		print_plan_line("old data", "from before run %s; all changes since will be undone",
 				ctx->target_run);
 	} else {
-		plan_measure_again(plan, discovery);
 		print_plan_line("snapshot", "revision %llu",
 				(unsigned long long)ctx->snapshot_revision);
 		plan_show_loss(plan, discovery);

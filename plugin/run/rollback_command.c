@@ -1,7 +1,9 @@
 /*
- * rollback: puts the data from before an earlier run back on every member.
+ * rollback: restores the data that an earlier run has replaced.  To move the old directories back
+ * would be faster, but revisions would go down, and clients that watch would silently miss changes.
  */
 #include "plugin/restore/missing_members.h"
+#include "plugin/restore/new_base.h"
 #include "plugin/run/choose_run.h"
 #include "plugin/run/find_run.h"
 #include "service/manifests.h"
@@ -74,11 +76,10 @@ static void show_rollback(struct operation_ctx *c)
 		     earlier->record->ctx.playbook,
 		     earlier->record->since ? earlier->record->since : "?", earlier->run);
 	show_loss(discovery, earlier->record);
-	for (size_t i = 0; i < cluster->count; i++)
-		print_plan_line(i ? "" : "old data", "%s: %s", cluster->members[i].node,
-				old_data_text(plan->arena, &plan->nodes[i], now_unix()));
-	after_restore_others_ask(&plan->after, discovery);
-	after_restore_others_show(&plan->after, discovery);
+	print_plan_line("old data", "revision %llu, %s, from %s",
+			(unsigned long long)plan->ctx.snapshot_revision,
+			SIZE_TEXT(plan->ctx.db_size), plan->snapshot.shown);
+	after_restore_show(plan, discovery, c->opts->print.output == OUTPUT_WIDE);
 	plan_show_downtime(&plan->ctx);
 	print_plan_line("on failure", PLAN_ON_FAILURE);
 	print_plan_line("undo later", "with another rollback, if the current data is intact");
@@ -115,11 +116,11 @@ static int end_stopped_run(const struct options *opts, const char *run, struct e
 		return err_hint(err, "to list the runs: kubectl etcd-backup runs");
 	}
 	if (!stopped.locked ||
-	    !stopped.committed) /* check-kept refuses a run that is not committed */
+	    !stopped.committed) /* the plan refuses a run that is not committed */
 		return 0;
 	if (find_run_context(&opts->run, &plan, &discovery, &stopped, &book, err) ||
 	    find_run_check_target(&discovery.cluster, &stopped, err) ||
-	    plan_check_old_data(&plan, discovery.fleet, err))
+	    plan_check_old_data(&plan, run, discovery.fleet, err))
 		return -1;
 	find_run_show(&discovery, &stopped);
 	print_notice("This run is unfinished, and past its point of no return.  It must be "
@@ -134,10 +135,11 @@ static int end_stopped_run(const struct options *opts, const char *run, struct e
 	return run_playbook_end(&plan, &discovery, &book, err);
 }
 
-/* The checks measure the old data for the plan, so even a client dry run makes them. */
+/* Only the nodes have the old data, so even a client dry run makes all checks. */
 static int plan_rollback(struct operation_ctx *c, struct err *err)
 {
 	const struct options *opts = c->opts;
+	struct plan_settings settings = opts->plan;
 	struct earlier_run *target = c->own;
 	struct plan *plan = c->plan;
 
@@ -151,23 +153,17 @@ static int plan_rollback(struct operation_ctx *c, struct err *err)
 	run_name_new(&plan->ctx);
 	plan->ctx.target_run = target->run;
 	plan->ctx.new_files = target->record->ctx.new_files;
-	if (run_playbook_read(plan, "rollback", &c->book, err) || plan_members(plan, c->view, err))
+	if (run_playbook_read(plan, "rollback", &c->book, err) ||
+	    plan_members(plan, c->view, err) || plan_open_kept(&settings, plan, c->view, err))
 		return -1;
-	preflight_nodes(&plan->ctx, c->view, &c->book, &c->checks);
-	if (c->checks.first.code)
-		print_notice("The rollback was not started.");
-	return 0;
-}
-
-static void end_rollback(const struct plan_settings *settings, struct plan *plan,
-			 const struct discovery *view)
-{
-	(void)settings, (void)view;
-	after_rollback_end(plan);
+	plan_keep(plan, "newBase", new_base_plan(&opts->save, &opts->discover, plan));
+	settings.ignores_origin = true; /* the restore may have brought another cluster's data */
+	return preflight_restore(&settings, plan, c->view, &c->book, &c->checks, err);
 }
 
 const struct operation rollback_operation = { plan_rollback, .show = show_rollback,
-					      .end = end_rollback };
+					      .document = restore_describe,
+					      .end = after_restore_end, .finish = restore_finish };
 
 static int roll_run_back(const struct options *opts, const char *run, struct err *err)
 {
@@ -187,7 +183,12 @@ static const struct flag rollback_flags[] = {
 	  "Check every node and show the plan, but change nothing; client and server are the "
 	  "same" },
 	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
-	  "The store that new WAL must reach afterwards, if it expects an archive" },
+	  "The store that gets a new snapshot at the end" },
+	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(pitr.etcd), "FILE",
+	  "Apply the end of the old WAL on the local machine, with this etcd (default: on a "
+	  "node)" },
+	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "wide|json|yaml|name",
+	  "wide: more detail; json, yaml: the plan of --dry-run; name: only the run's name" },
 	{ 0 },
 };
 
@@ -196,12 +197,13 @@ const struct command rollback_command = {
 	.usage = "[RUN]",
 	.args_max = 1,
 	.about = "Return to the data from before a restore",
-	.details = "Stops all API servers and etcd members, puts back the data and manifests that\n"
-		   "the run has kept, and starts everything again.  What was written since the\n"
-		   "restore is kept, too.  Without RUN it takes the only restore, or asks which.",
+	.details = "Restores the data and manifests that the run has kept, on all members at once\n"
+		   "and with bumped revisions, so no client needs a restart.  The data that this\n"
+		   "replaces is kept, too.  Without RUN it takes the only restore, or asks which.",
 	.examples = "  # Undo yesterday's restore\n"
 		    "  kubectl etcd-backup rollback 20261121t104107-7f3a\n",
-	.flags = { change_flags, rollback_flags, run_name_flags, report_flags, ssh_flags,
-		   cluster_flags, s3_flags },
+	.flags = { change_flags, rollback_flags, going_back_flags, ignore_flags, restoring_flags,
+		   new_base_flags, report_flags, ssh_flags, cluster_flags, s3_flags },
+	.ignorable = { "alarms", "version", "encryption", "unlisted-members" },
 	.run = cmd_rollback,
 };

@@ -13,15 +13,17 @@ enum { ENDPOINT_LAG_MS = 6 * 1000 };
 
 int run_playbook_read(struct plan *plan, const char *name, struct playbook *book, struct err *err)
 {
-	const struct playbook_text *text = playbook_text_find(name);
+	const struct run_type *type = run_type_find(name);
+	const struct playbook_text *text =
+		playbook_text_find(type->steps_of ? type->steps_of : name);
 
 	if (!text)
 		return err_set(err, ERR_CONFIG, "this program has no playbook \"%.40s\"", name);
 	if (playbook_read(plan->arena, text->text, text->len, book, err))
 		return -1;
-	plan->type = *run_type_find(name);
+	plan->type = *type;
 	plan->operation = operation_find(name);
-	plan->ctx.playbook = text->name;
+	plan->ctx.playbook = arena_strdup(plan->arena, name);
 	plan->ctx.playbook_text = text->text;
 	plan->ctx.playbook_sha256 = arena_strdup(plan->arena, book->sha256);
 	return 0;
@@ -76,7 +78,7 @@ static bool check_rollback(const struct plan *plan, struct fleet *fleet)
 {
 	struct err why = ERR_INIT;
 
-	if (!plan_check_old_data(plan, fleet, &why) || why.code != ERR_UNSAFE)
+	if (!plan_check_old_data(plan, plan->ctx.run, fleet, &why) || why.code != ERR_UNSAFE)
 		return true;
 	print_notice("This %s cannot be undone: not every node had usable data before it.",
 		     plan->ctx.playbook);

@@ -137,7 +137,7 @@ static void test_auth(void)
 	CHECK(etcd_refused_by_auth(&err));
 	/* nothing is written, and what status tells in the place of a hash stands still */
 	CHECK(status.raft_index && status.raft_applied == status.raft_index);
-	/* as the hint of compare-etcd says */
+	/* as the hint of wait-etcd says */
 	static const char *const repair[][4] = { { "user", "add", "server", "--no-password" },
 						 { "user", "grant-role", "server", "root" } };
 	for (size_t i = 0; i < 2; i++)

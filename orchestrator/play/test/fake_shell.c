@@ -406,7 +406,6 @@ static const struct known scripts[] = {
 	{ script_exist, do_exist },
 	{ script_sha256, do_sha256 },
 	{ script_wal_head, do_wal_head },
-	{ script_old_wal, do_nothing },
 	{ script_addresses, do_nothing },
 	{ script_can_hang_up, do_nothing },
 	{ script_hang_up, do_nothing },

@@ -2,6 +2,7 @@
 
 #include "etcd/etcd_alarm.h"
 #include "fake_data.h"
+#include "run/run.h"
 #include "steps/catch_up.h"
 
 #include <stdio.h>
@@ -37,12 +38,14 @@ void matrix_book(struct arena *arena, const char *name, struct playbook *book)
 
 void matrix_book_as(struct arena *arena, const char *name, bool down, struct playbook *book)
 {
-	const struct playbook_text *text = playbook_text_find(name);
+	const char *other = run_type_find(name)->steps_of;
+	const struct playbook_text *text = playbook_text_find(other ? other : name);
 	struct err err = ERR_INIT;
 
 	if (!text ||
 	    (down ? playbook_read_down : playbook_read)(arena, text->text, text->len, book, &err))
 		abort();
+	book->name = arena_strdup(arena, name);
 	for (size_t i = 0; i < book->count; i++)
 		if (book->steps[i].timeout_ms > SHORT_MS)
 			book->steps[i].timeout_ms = SHORT_MS;
@@ -94,8 +97,9 @@ void matrix_context(struct fake_world *world, const struct playbook *book)
 		ctx->target_run = NULL;
 		ctx->rebuild = world->rebuild;
 		ctx->join = world->join;
-	} else if (restore) {
-		memcpy(ctx->token, FAKE_TOKEN, sizeof(FAKE_TOKEN));
+	} else if (restore || text_same(book->name, "rollback")) {
+		/* On fake nodes the token also stands for the data. */
+		snprintf(ctx->token, TOKEN_SIZE, "%s", restore ? FAKE_TOKEN : FAKE_OLD_TOKEN);
 		ctx->snapshot_path = world->snapshot;
 		ctx->snapshot_size = 10;
 		ctx->db_size = world->alarm ? 1000 : 10; /* over the quota, and mostly free */

@@ -1,14 +1,15 @@
-/*
- * test_matrix_rollback: the fault matrices of playbooks/rollback.yaml.
- */
+/* test_matrix_rollback: a rollback plays restore.yaml, but with the manifests of an earlier run. */
 #include "base/test/check.h"
 #include "matrix.h"
 
 static void test_all(void)
 {
-	const struct matrix_strides strides = { .three = 100, .few = 100, .undo = 100 };
+	const struct matrix all[] = { { "rollback", .nodes = 1, .stride = 100 },
+				      { "rollback", .nodes = 1, .undo = true, .wal_dir = true,
+					.stride = 100 } };
+	size_t cases = 0;
 
-	CHECK_INT(matrix_play_all("rollback", &strides), 0);
+	CHECK_INT(matrix_play(&all[matrix_is_wanted(1)], &cases), 0);
 }
 
 TESTS(TEST(test_all))

@@ -12,6 +12,7 @@
 #include "play/test/fake_node.h"
 #include "service/manifests.h"
 #include "service/probe.h"
+#include "steps/catch_up.h"
 #include "steps/run_state.h"
 
 #include <fcntl.h>
@@ -309,27 +310,12 @@ static void test_clear_corrupt(void)
 /* With etcd's auth on, etcd may refuse the hash; without it that is a failure. */
 static void test_auth(void)
 {
-	struct err err;
-
 	open_started(0, 0);
 	world.nodes[0].no_hash = true;
 	fails("wait-etcd", ERR_ETCD, "user not found");
 	world.ctx.snapshot_has_auth = true;
 	works("wait-etcd");
 	CHECK(world.play_nodes[0].hash_refused);
-	works("compare-etcd");
-	CHECK_INT(world.play_nodes[0].applied, 20);
-	world.play_nodes[0].found_member ^= 1;
-	fails("compare-etcd", ERR_UNSAFE, "etcd is now member");
-	world.play_nodes[0].found_member ^= 1;
-	world.nodes[0].no_status = true;
-	fails("compare-etcd", ERR_ETCD, "");
-	world.nodes[0].no_status = false;
-	/* no hash for another reason */
-	world.play_nodes[0].hash_refused = false;
-	world.nodes[0].compacted = true;
-	CHECK_INT(call_step("compare-etcd", &err), -1);
-	CHECK(!world.play_nodes[0].hash_refused);
 	fake_world_close(&world);
 
 	/* some versions do not hash at the compacted revision itself */
@@ -396,8 +382,7 @@ static void test_api(void)
 /* Without certificates nothing can be asked. */
 static void test_no_client(void)
 {
-	static const char *const all[] = { "wait-etcd", "compare-etcd", "clear-alarms",
-					   "wait-apiserver" };
+	static const char *const all[] = { "wait-etcd", "clear-alarms", "wait-apiserver" };
 
 	open_started(1, ETCD_ALARM_NOSPACE);
 	world.nodes[0].no_client = true;
@@ -417,10 +402,6 @@ static void test_waits_end(void)
 	world.fleet_nodes[0].cancel_fd = pipes[0];
 	world.nodes[0].no_hash = true;
 	fails("wait-etcd", ERR_CANCELLED, "");
-	world.play_nodes[0].raft_index = 20;
-	world.play_nodes[0].found_member = world.play_nodes[0].expected_member;
-	world.nodes[0].behind = 3;
-	fails("compare-etcd", ERR_CANCELLED, "");
 	world.nodes[0].api_never_ready = true;
 	fails("wait-apiserver", ERR_CANCELLED, "");
 	fails("wait-controllers", ERR_CANCELLED, "");
@@ -1006,6 +987,38 @@ static void test_snapshot(void)
 	fake_world_close(&world);
 }
 
+static void check_no_rollback(const char *why)
+{
+	struct err err = ERR_INIT;
+
+	step_check_old_data(&world.fleet_nodes[0], &world.ctx, deadline_in(60000), &err);
+	CHECK_ERR(err, ERR_UNSAFE, why);
+}
+
+static void test_revisions_never_go_back(void)
+{
+	static const struct {
+		uint64_t bump, seen, serves;
+		bool is_refused;
+	} rows[] = { { 1000, 1006, 1007, false }, { 1000, 1007, 1007, true },
+		     { 1000, 1008, 1010, true },  { 1000, 0, 1007, false },
+		     { 1000, 8, 7, true },        { 1000, 7, 7, false },
+		     { 0, 8, 7, false },          { 1000, UINT64_MAX, 1007, false } };
+
+	fake_world_open(&world, 3, false);
+	world.ctx.snapshot_revision = 7;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		world.ctx.bump_revision = rows[i].bump;
+		world.play_nodes[2].last_revision = rows[i].seen;
+		CHECK_INT(-catch_up_check(&world.ctx, rows[i].serves, NO_ERR), rows[i].is_refused);
+	}
+	world.ctx.bump_revision = 1000;
+	play_to("put-snapshot");
+	world.play_nodes[0].tool_can_bump = false;
+	fails("build-member", ERR_UNSAFE, "cannot bump");
+	fake_world_close(&world);
+}
+
 /* A run's lock, its parked manifests, its kept data: what others do not touch. */
 static void test_others(void)
 {
@@ -1020,9 +1033,9 @@ static void test_others(void)
 	CHECK_INT(call_step("lock-nodes", &err), -1);
 	CHECK_HAS(err.text, "etcd stopped");
 	world.ctx.target_run = ours.run;
-	fails("check-kept", ERR_UNSAFE, "not finished: etcd stopped");
+	check_no_rollback("not finished: etcd stopped");
 	world.ctx.target_run = "20261120t000000-aaaa";
-	fails("check-kept", ERR_UNSAFE, "no old data...20261120t000000-aaaa");
+	check_no_rollback("no old data...20261120t000000-aaaa");
 	world.ctx = ours;
 	world.ctx.undoing = true;
 	fails("unlock-nodes", ERR_UNSAFE, "etcd.yaml is still parked");
@@ -1037,14 +1050,13 @@ static void put_old_data(const char *path)
 }
 
 /*
- * All that clean removes is counted, 8 KiB a directory here; a rollback puts the old data back, and
- * its WAL.  An undone run may have left no more than a stray.
+ * All that clean removes is counted, 8 KiB a directory here.
+ *  An undone run may have left no more than a stray.
  */
 static void test_kept_size(void)
 {
 	static const char target[] = "20260101t000000-aaaa";
 	struct play_node *self = &world.play_nodes[0];
-	struct err err;
 
 	fake_world_open(&world, 1, true);
 	world.ctx.target_run = target;
@@ -1074,52 +1086,10 @@ static void test_kept_size(void)
 	put_old_data("/var/lib/etcd/.before-20260101t000000-aaaa/member");
 	works("measure-kept");
 	CHECK_INT(self->old_data_bytes, 24 << 10);
-	call_step("check-kept", &err); /* there are no ids in it */
-	CHECK_INT(self->old_data_bytes, 16 << 10);
 	/* where the WAL is with the data it is not counted twice */
 	world.cluster.members[0].wal_dir = NULL;
 	works("measure-kept");
 	CHECK_INT(self->old_data_bytes, 16 << 10);
-	fake_world_close(&world);
-}
-
-static void put_text(const char *path, const char *text)
-{
-	scoped(mem) char *complete = mem_printf("%s%s", world.nodes[0].root, path);
-
-	fake_write(complete, text, strlen(text), 0600);
-}
-
-/* Old data over which its etcd did not start is not put back under the same one. */
-static void test_old_log(void)
-{
-	static const char target[] = "20260101t000000-aaaa",
-			  kept[] = "/var/lib/etcd/.before-20260101t000000-aaaa",
-			  run[] = "/etc/kubernetes/etcd-backup/20260101t000000-aaaa";
-	scoped(mem) char *originals = mem_printf("%s/originals", run);
-	scoped(mem) char *manifest = mem_printf("%s/etcd.yaml", originals);
-	scoped(mem) char *served = mem_printf("%s/served-etcd", run);
-	scoped(mem) char *log = mem_printf("%s/member/wal/1.wal", kept);
-	struct err err;
-
-	fake_world_open(&world, 1, false);
-	world.nodes[0].real_commands = true;
-	world.ctx.target_run = target;
-	fake_data_write(world.nodes[0].root, kept, NULL, FAKE_OLD_TOKEN, world.initial, "cp-1",
-			false);
-	put_old_data(originals);
-	put_text(manifest, "    image: registry.example/etcd:3.7.2-0\n");
-	works("check-kept");
-	put_text(log, "\x12\3PUT\x1a /0/members/a1d096beb07c310c/attributes");
-	fails("check-kept", ERR_UNSAFE, "WAL...etcd 3.5");
-	CHECK_INT(call_step("check-kept", &err), -1);
-	CHECK_HAS(err.hint, "originals/etcd.yaml");
-	put_text(manifest, "    image: registry.example/etcd:3.7.4-0\n");
-	works("check-kept");
-	put_text(manifest, "    image: etcd:v3.7.0\n");
-	fails("check-kept", ERR_UNSAFE, "cannot start");
-	put_text(served, ""); /* it did, before that run */
-	works("check-kept");
 	fake_world_close(&world);
 }
 
@@ -1133,9 +1103,9 @@ static void test_no_old_data(void)
 	world.nodes[0].real_commands = true;
 	world.ctx.target_run = "20260101t000000-aaaa";
 	put_old_data(kept);
-	fails("check-kept", ERR_UNSAFE, "no usable data");
+	check_no_rollback("no usable data");
 	put_old_data(database);
-	fails("check-kept", ERR_UNSAFE, "no usable data");
+	check_no_rollback("no usable data");
 	fake_world_close(&world);
 }
 
@@ -1144,12 +1114,12 @@ static void test_kept_of_two_clusters(void)
 	struct err err = ERR_INIT;
 
 	fake_world_open(&world, 2, false);
-	world.play_nodes[0].expected_cluster = 1;
-	world.play_nodes[1].expected_cluster = 2;
-	CHECK_INT(step_type_find("check-kept")->evaluate(&world.ctx, &err), -1);
+	world.play_nodes[0].found_cluster = 1;
+	world.play_nodes[1].found_cluster = 2;
+	CHECK_INT(evaluate_check_old_data(&world.ctx, &err), -1);
 	CHECK_HAS(err.text, "cp-1...cluster 1...cp-2...cluster 2");
-	world.play_nodes[1].expected_cluster = 1;
-	CHECK_INT(step_type_find("check-kept")->evaluate(&world.ctx, &err), 0);
+	world.play_nodes[1].found_cluster = 1;
+	CHECK_INT(evaluate_check_old_data(&world.ctx, &err), 0);
 	fake_world_close(&world);
 }
 
@@ -1197,7 +1167,7 @@ TESTS(TEST(test_checks), TEST(test_space_beside_lock), TEST(test_quota), TEST(te
       TEST(test_clear_corrupt), TEST(test_auth), TEST(test_api), TEST(test_wal_in_data_dir),
       TEST(test_alarms_left), TEST(test_front), TEST(test_come_back), TEST(test_stray),
       TEST(test_cut_short), TEST(test_not_moved), TEST(test_snapshot), TEST(test_others),
-      TEST(test_kept_size), TEST(test_old_log), TEST(test_no_old_data),
+      TEST(test_revisions_never_go_back), TEST(test_kept_size), TEST(test_no_old_data),
       TEST(test_kept_of_two_clusters), TEST(test_no_bump), TEST(test_cluster_check),
       TEST(test_restored_and_nothing_works), TEST(test_no_client), TEST(test_waits_end),
       TEST(test_unreachable), TEST(test_other_manifests), TEST(test_changed_manifests),

@@ -4,11 +4,6 @@
 #include "node/node_local.h"
 #include "wal/test/make_wal.h"
 
-static void wal_reader_scoped(struct wal_reader **reader)
-{
-	(*reader)->source.free(&(*reader)->source);
-}
-
 /* "INDEX:TERM" of all that comes, and "!" for an error; the second in a row ends it. */
 static const char *rest(struct wal_reader *reader)
 {

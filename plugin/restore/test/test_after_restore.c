@@ -36,11 +36,8 @@ static void run_close(void)
 static const char *end_says(void)
 {
 	take_begin(stderr);
-	if (made.plan.ctx.target_run)
-		after_rollback_end(&made.plan);
-	else
-		after_restore_end(&(struct plan_settings){ .restart_kubelets = NULL }, &made.plan,
-				  &made.discovery);
+	after_restore_end(&(struct plan_settings){ .restart_kubelets = NULL }, &made.plan,
+			  &made.discovery);
 	return take_end(stderr);
 }
 
@@ -61,9 +58,6 @@ static void refuse_all(void)
 	made.plan.nodes[0].hash_refused = made.plan.nodes[1].hash_refused = true;
 }
 
-/*
- * Of a restore and of a rollback, each with what was seen in its place; the report says the same.
- */
 static void test_hash_refused(void)
 {
 	run_open(MADE_DONE);
@@ -73,13 +67,6 @@ static void test_hash_refused(void)
 	CHECK_HAS(said, "auth...as in the snapshot");
 	CHECK_HAS(said, "not compared on ha-control-plane, ha-control-plane2:");
 	CHECK_HAS(said, "same file");
-	run_close();
-
-	run_open(MADE_ROLLBACK);
-	made.plan.nodes[1].hash_refused = true;
-	said = end_says();
-	CHECK_HAS(said, "not compared on ha-control-plane2:");
-	CHECK_HAS(said, "revisions were compared");
 	run_close();
 }
 
@@ -97,14 +84,6 @@ static void test_unseen(void)
 	said = end_says();
 	CHECK_HAS(said, "process began");
 	CHECK(!strstr(said, "etcdctl endpoint hashkv"));
-	run_close();
-
-	run_open(MADE_ROLLBACK);
-	made.plan.nodes[0].revision = 0;
-	made.plan.after.read = false;
-	said = end_says();
-	CHECK_HAS(said, "etcdctl endpoint hashkv --cluster");
-	CHECK(!strstr(said, "kubectl get nodes"));
 	run_close();
 }
 

@@ -91,7 +91,7 @@ static void run_step(const struct step_type *type, uint8_t how)
 				.snapshot_alarms = how & 8 ? 1 : 0 };
 	struct err err = ERR_INIT;
 
-	if (strstr(type->name, "kept") || strstr(type->name, "emptied") || how & 0x10)
+	if (strstr(type->name, "kept") || how & 0x10)
 		ctx.target_run = OTHER;
 	if (strstr(type->name, "drill"))
 		ctx.drill = make_drill();

@@ -19,9 +19,6 @@ static const struct step_check step_checks[] = {
 	{ "build-member", false, false, "drill", "Each member was built with the expected ids.",
 	  "The ids in the new WAL were compared with those derived from the drill's "
 	  "peer URLs and token." },
-	{ "check-kept", false, true, "rollback",
-	  "Every node has its old data, and all of it belongs to the same cluster.",
-	  "The ids were read from the WALs of the old data." },
 	{ "stop-apiserver", false, false, NULL, "No API server could write any more.",
 	  "No node had a kube-apiserver process left, or anything listening on its port." },
 	{ "stop-etcd", false, false, NULL, "No member was still using the data.",
@@ -31,12 +28,6 @@ static const struct step_check step_checks[] = {
 	  "All members serve the same data, as one new cluster.",
 	  "Each member reported the expected member id, cluster id and voters, a leader, and no "
 	  "alarms or errors except those from the snapshot.  HashKV is the same on all members." },
-	{ "wait-old-etcd", false, true, "rollback",
-	  "All members are serving as the original cluster.",
-	  "Each member reported the member id and cluster id of the old data, the expected voters, "
-	  "and a leader." },
-	{ "compare-etcd", false, true, NULL, "All members have the same data.",
-	  "HashKV is the same on all members, at the lowest of their revisions." },
 	{ "clear-alarms", false, true, NULL, "No alarm is active.",
 	  "The alarms from the snapshot were disarmed, and etcd was checked again." },
 	{ "wait-apiserver", false, true, NULL, "Every API server is ready.",
@@ -73,12 +64,6 @@ static const struct step_check checks_without_hash[] = {
 	  "Each member reported the expected member id, cluster id and voters, a leader, and no "
 	  "alarms or errors except those from the snapshot.  etcd's auth denied HashKV to the "
 	  "members' certificates." },
-	{ "compare-etcd", false, true, NULL,
-	  "The members that denied HashKV have caught up in the raft log; their data was not "
-	  "compared.",
-	  "etcd's auth denied HashKV to the members' certificates.  Each of these members has its "
-	  "original ids and every log entry known to any member, and members at the same entry "
-	  "have the same revision." },
 };
 
 enum { WITHOUT_HASH = sizeof(checks_without_hash) / sizeof(checks_without_hash[0]) };
@@ -154,8 +139,9 @@ static void add_step_checks(struct arena *arena, struct tree *list, const struct
 			    bool undo)
 {
 	const struct play_ctx *ctx = r->ctx;
-	/* a rebuild builds and proves its members as a restore does */
-	const char *playbook = text_same(ctx->playbook, "rebuild") ? "restore" : ctx->playbook;
+	/* a rebuild and a rollback build and prove their members as a restore does */
+	const char *playbook =
+		text_among(ctx->playbook, " rebuild rollback ") ? "restore" : ctx->playbook;
 	bool hash_refused = any_hash_refused(ctx);
 
 	for (size_t i = 0; i < sizeof(step_checks) / sizeof(step_checks[0]); i++) {

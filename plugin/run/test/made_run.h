@@ -159,7 +159,7 @@ static inline void made_steps_before(struct made_run *made)
 	made_step(made, "stop-etcd", 1800, false);
 	made_step(made, "swap-data", 220, false);
 	made_step(made, "start-etcd", 2600, false);
-	made_step(made, made->plan.ctx.target_run ? "wait-old-etcd" : "wait-etcd", 1900, false);
+	made_step(made, "wait-etcd", 1900, false);
 }
 
 static inline void made_steps_after(struct made_run *made)
@@ -329,8 +329,7 @@ static inline void made_run(struct made_run *made, enum made_kind kind, size_t m
 						   "kind-ha/20261121t062536-f346.jsonl" };
 	if (kind == MADE_ROLLBACK)
 		made->plan.ctx.target_run = "20261120t101112-0abc";
-	else
-		made_snapshot(&made->plan);
+	made_snapshot(&made->plan);
 	if (kind >= MADE_DRILL) {
 		made_drill(made, kind);
 		return;
@@ -341,8 +340,6 @@ static inline void made_run(struct made_run *made, enum made_kind kind, size_t m
 	}
 	if (kind != MADE_RESUMED)
 		made_steps_before(made);
-	if (kind == MADE_ROLLBACK)
-		made_step(made, "compare-etcd", 120, false);
 	made_steps_after(made);
 	if (kind != MADE_RESUMED)
 		made_served(made, 6600, 19900);

@@ -227,25 +227,17 @@ static void test_voters(void)
 	static const struct {
 		const char *playbook;
 		bool back;
-		const char *before, *target;
+		const char *before;
 		bool none;
-	} cases[] = { { "restore", true, NULL, NULL, false },
-		      { "restore", true, three, NULL, false },
-		      { "restore", true, four, NULL, true },
-		      { "restore", true, URL("2"), NULL, false },
-		      { "restore", true, URL("3"), NULL, true },
-		      { "restore", false, four, NULL, false },
-		      { "rollback", true, four, three, true },
-		      { "rollback", true, three, four, false },
-		      { "rollback", false, three, four, true },
-		      { "rollback", false, four, three, false } };
+	} cases[] = { { "restore", true, NULL, false },    { "restore", true, three, false },
+		      { "restore", true, four, true },     { "restore", true, URL("2"), false },
+		      { "restore", true, URL("3"), true }, { "restore", false, four, false } };
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		make_run(cases[i].playbook, "m3", cases[i].back ? PHASE_STAGED : PHASE_API_STARTED);
 		opts.run.undo = cases[i].back;
 		earlier.states[1].voters_before = cases[i].before;
 		earlier.states[1].found = true;
-		earlier.target_voters[1] = cases[i].target;
 		check_goes_on("m3");
 		CHECK(plan.ctx.quorum_lost == cases[i].none);
 		CHECK_STR(plan.nodes[1].voters_before, cases[i].before);

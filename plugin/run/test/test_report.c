@@ -46,7 +46,7 @@ static void test_done(void)
 	CHECK_STR(tree_string(tree_get(step, "nodes")->first, "ms"), "2400");
 	CHECK_INT(tree_get(tree_get(step, "nodes")->first, "error")->kind, TREE_NULL);
 	CHECK(proves(top, "snapshot") && proves(top, "stop-etcd") && proves(top, "wait-etcd"));
-	CHECK(!proves(top, "compare-etcd") && !proves(top, "undo:start-etcd"));
+	CHECK(!proves(top, "undo:start-etcd"));
 	made_free(&made);
 }
 
@@ -150,14 +150,6 @@ static void test_hash_refused(void)
 	CHECK_HAS(how_proved("wait-etcd"), "etcd's auth denied HashKV");
 	CHECK(!strstr(how_proved("wait-etcd"), "same on all"));
 	made_free(&made);
-
-	made_run(&made, MADE_ROLLBACK, 3);
-	CHECK_HAS(how_proved("compare-etcd"), "same on all");
-	made.plan.nodes[2].hash_refused = true;
-	CHECK_HAS(how_proved("compare-etcd"), "etcd's auth denied HashKV");
-	CHECK(!strstr(how_proved("compare-etcd"), "same on all"));
-	CHECK_HAS(how_proved("wait-old-etcd"), "id...old data");
-	made_free(&made);
 }
 
 static void test_undone(void)
@@ -194,8 +186,7 @@ static void test_others(void)
 
 	top = make_report(MADE_ROLLBACK);
 	CHECK_HAS(tree_string(top, "outcomeText"), "before run 20261120t101112-0abc");
-	CHECK_INT(tree_get(top, "snapshot")->kind, TREE_NULL);
-	CHECK(proves(top, "compare-etcd") && !proves(top, "snapshot"));
+	CHECK(proves(top, "wait-etcd") && proves(top, "snapshot"));
 	made_free(&made);
 
 	/* the report does not claim what an earlier process may have done */

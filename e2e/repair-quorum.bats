@@ -7,6 +7,7 @@ load lib/cluster
 load lib/failures
 
 setup() {
+	[[ $BATS_TEST_DESCRIPTION != five* ]] || export CONTROL_PLANES=5
 	need_cluster
 	defer drop_broken_cluster
 	defer delete configmap/writes
@@ -81,4 +82,17 @@ kill_at() {
 	assert_output --partial 'cannot simply go on alone'
 	assert_equal "$(etcdctl_on "$FIRST_NODE" del /later)" 1
 	assert_all_is_back
+}
+
+@test "five members: two survive, two are damaged, and one is gone" {
+	local gone=$CLUSTER-control-plane5
+	defer kind/down
+	damage_wal "$FIRST_NODE" "$SECOND_NODE"
+	docker kill "$gone"
+	NODES=${NODES%,*}
+	wait_for 60 "the end of the quorum" is_electing "$THIRD_NODE"
+	run -0 on_nodes repair quorum --yes --without "$gone"
+	assert_equal "$(etcdctl_on "$FIRST_NODE" member list | grep -c ', false$')" 4
+	assert_equal "$(lost_writes)" ''
+	wait_for 60 "members that agree" members_agree
 }

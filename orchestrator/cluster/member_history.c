@@ -67,6 +67,7 @@ struct history_end member_history_end(struct node *node, const struct member *me
 				   .written_at = file.written_at,
 				   .applied = info.consistent_index,
 				   .db_size = info.db_size,
+				   .has_alarm = info.has_alarm,
 				   .term = info.term };
 	scoped(wal_reader) struct wal_reader *reader =
 		open_at(node, member, end.applied > LEAD ? end.applied - LEAD : 0, err);

@@ -13,6 +13,7 @@
 struct history_end {
 	struct wal_mark last; /* the last entry with data that is known to be committed */
 	bool is_cut_short;    /* the WAL cannot be read to its end, so there may be later entries */
+	bool has_alarm;       /* in the database */
 	uint64_t revision;    /* of the database */
 	uint64_t written_at;  /* of the database; unix seconds */
 	uint64_t applied;     /* the index of the last entry in the database */

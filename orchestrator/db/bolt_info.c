@@ -111,6 +111,20 @@ static int read_number(const struct source *from, const char *key, uint64_t *out
 	return 0;
 }
 
+/* Damage in this bucket does not hide the revision: it is for bolt_check() to find. */
+static int find_alarm(const struct source *from, bool *has_alarm, struct err *err)
+{
+	struct bolt_element alarm;
+
+	if (!find_in_bucket(from, "alarm", NULL, &alarm, has_alarm, err))
+		return 0;
+	*has_alarm = false;
+	if (err->code != ERR_CORRUPT)
+		return -1;
+	*err = ERR_INIT;
+	return 0;
+}
+
 static int read_info(const struct source *from, struct bolt_info *out, struct err *err)
 {
 	struct bolt_info info = { .db_size = from->map.size };
@@ -122,7 +136,7 @@ static int read_info(const struct source *from, struct bolt_info *out, struct er
 	    read_revision(from, "finishedCompactRev", &info.compact_revision, err) ||
 	    read_revision(from, "scheduledCompactRev", &scheduled, err) ||
 	    read_number(from, "consistent_index", &info.consistent_index, err) ||
-	    read_number(from, "term", &info.term, err) ||
+	    read_number(from, "term", &info.term, err) || find_alarm(from, &info.has_alarm, err) ||
 	    find_in_bucket(from, "meta", "storageVersion", &version, &found, err))
 		return -1;
 	info.revision = bolt_newest(

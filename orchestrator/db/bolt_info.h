@@ -6,6 +6,7 @@
 
 #include "base/err.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -14,7 +15,8 @@ struct bolt_info {
 	uint64_t compact_revision;       /* of the last finished compaction; 0: none */
 	uint64_t consistent_index, term; /* of the last entry that was applied; 0: missing */
 	uint64_t db_size;                /* bytes; the file may be longer */
-	char storage_version[32];        /* etcd 3.6 and later; "" before */
+	bool has_alarm;
+	char storage_version[32]; /* etcd 3.6 and later; "" before */
 };
 
 /*

@@ -234,8 +234,8 @@ static int finish_quorum(struct operation_ctx *c, struct err *err)
 	for (const struct tree *at = tree_first(survivor, "others"); at; at = at->next) {
 		if (!fleet_was_interrupted() && join_member(c, at->key)) {
 			if (++voters < 3)
-				print_notice("Two members vote, and the cluster needs both: it has "
-					     "no redundancy yet.");
+				print_notice(
+					"Until three members vote, the cluster has no redundancy.");
 			continue;
 		}
 		first = first ? first : at->key;

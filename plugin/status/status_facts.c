@@ -48,7 +48,7 @@ static const char *find_obstacle(const struct discovery *d, const struct host *s
 
 	if (!survivor->history.applied_entry.index)
 		return "its WAL lacks the last entry of its database";
-	if (survivor->status.error_flags & (ETCD_NO_SPACE | ETCD_CORRUPT_ELSEWHERE))
+	if (survivor->history.has_alarm)
 		return "its data has an alarm";
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
 		const struct host *h = &d->hosts[i];

@@ -3,7 +3,7 @@
  */
 #include "base/test/check.h"
 #include "db/bolt_info.h"
-#include "db/test/make_bolt.h"
+#include "db/test/make_db.h"
 
 static int read_made(void *arg, uint64_t offset, size_t len, uint8_t *to, struct err *err)
 {
@@ -234,6 +234,23 @@ static void test_every_byte(void)
 	free(file.data);
 }
 
-TESTS(TEST(test_good), TEST(test_absent), TEST(test_compacted_later), TEST(test_large_value),
-      TEST(test_metas), TEST(test_value_like_meta), TEST(test_size), TEST(test_damage),
-      TEST(test_buckets_missing), TEST(test_every_byte))
+static void test_alarm(void)
+{
+	for (size_t alarms = 0; alarms < 2; alarms++) {
+		const struct db_bucket buckets[] = {
+			{ "alarm", { { "\x08\7\x10\1", 4, "", 0, 0 } }, alarms }, { .name = "meta" }
+		};
+		struct bolt_file file =
+			make_db(&(struct db_want){ .buckets = buckets, .bucket_count = 2 });
+		scoped(fd) int fd = memfd_create("db", MFD_CLOEXEC);
+		struct bolt_info info = { .has_alarm = !alarms };
+		CHECK_INT(write(fd, file.data, file.size), file.size);
+		CHECK_INT(bolt_info(fd, file.size, &info, NO_ERR), 0);
+		CHECK_INT(info.has_alarm, alarms);
+		free(file.data);
+	}
+}
+
+TESTS(TEST(test_alarm), TEST(test_good), TEST(test_absent), TEST(test_compacted_later),
+      TEST(test_large_value), TEST(test_metas), TEST(test_value_like_meta), TEST(test_size),
+      TEST(test_damage), TEST(test_buckets_missing), TEST(test_every_byte))

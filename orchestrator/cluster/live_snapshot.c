@@ -51,16 +51,19 @@ int live_snapshot_of(const struct discovery *d, size_t chosen, struct member_sna
 	return snapshot_from_memory(&memory, out, err);
 }
 
+int live_database_read(const struct snapshot_file *file, struct live_database *out, struct err *err)
+{
+	return bolt_map_open(file->fd, file->db_size, &out->map, err)
+		       ? -1
+		       : etcd_db_read(&out->map, &out->db, &out->info, err);
+}
+
 int live_database_of(const struct discovery *d, size_t member, struct member_snapshot *stream,
 		     struct live_database *out, struct err *err)
 {
-	const struct snapshot_file *file = &out->snapshot.file;
-	struct etcd_db_info info;
-
-	if (live_snapshot_of(d, member, stream, true, &out->snapshot, err) ||
-	    bolt_map_open(file->fd, file->db_size, &out->map, err))
+	if (live_snapshot_of(d, member, stream, true, &out->snapshot, err))
 		return -1;
-	return etcd_db_read(&out->map, &out->db, &info, err);
+	return live_database_read(&out->snapshot.file, out, err);
 }
 
 void live_database_scoped(struct live_database *database)

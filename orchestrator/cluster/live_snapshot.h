@@ -22,11 +22,16 @@ struct live_database {
 	struct snapshot snapshot;
 	struct bolt_map map;
 	struct etcd_db db;
+	struct etcd_db_info info;
 };
 #define LIVE_DATABASE_INIT             \
 	{                              \
 		.snapshot.file.fd = -1 \
 	}
+
+/* Sets all but out->snapshot from a file, which is borrowed.  -1: as etcd_db_read(). */
+int live_database_read(const struct snapshot_file *file, struct live_database *out,
+		       struct err *err);
 
 /* As live_snapshot_of(), quietly, and then as etcd_db_read().  Always release *out. */
 int live_database_of(const struct discovery *d, size_t member, struct member_snapshot *stream,

@@ -40,6 +40,16 @@ size_t kept_data_choose(const struct history_end ends[], size_t count)
 	return best;
 }
 
+bool kept_data_is_complete(const struct history_end ends[], size_t count, size_t chosen)
+{
+	if (chosen == count || ends[chosen].is_cut_short)
+		return false;
+	for (size_t i = 0; i < count; i++)
+		if (!ends[i].revision && last_index(&ends[i]) > last_index(&ends[chosen]))
+			return false;
+	return true;
+}
+
 /* Damage is expected.  But a WAL that could not be read may have the last writes. */
 static int read_end(struct node *node, void *arg, struct err *err)
 {
@@ -158,19 +168,44 @@ static int apply_last_entries(const struct kept_data *kept, const struct scratch
 	return snapshot_from_memory(&result, out, err);
 }
 
+static int check_pages(const struct snapshot_file *file, struct err *err)
+{
+	scoped(live_database) struct live_database copy = LIVE_DATABASE_INIT;
+
+	return live_database_read(file, &copy, err);
+}
+
+/* Another member's files may stand in for damaged ones, unless they lack entries. */
+static int copy_complete(struct kept_data *kept, struct snapshot *out, struct err *err)
+{
+	const size_t count = kept->view->cluster.count;
+
+	while (kept_data_is_complete(kept->ends, count, kept->newest)) {
+		if (!kept_data_copy(kept, out, err) && !check_pages(&out->file, err))
+			return 0;
+		if (err->code != ERR_CORRUPT)
+			return -1;
+		log_warning("the old database on %s is damaged: %s",
+			    kept->members[kept->newest].node, err->text);
+		*err = ERR_INIT;
+		snapshot_release(out);
+		*out = (struct snapshot){ .file.fd = -1 };
+		kept->ends[kept->newest].revision = 0;
+		kept->newest = kept_data_choose(kept->ends, count);
+	}
+	return err_set(err, ERR_CORRUPT,
+		       "no member with the last writes from before run %s has sound files",
+		       kept->run);
+}
+
 int kept_data_snapshot(const struct discovery *view, const char *run,
 		       const struct scratch_settings *settings, struct snapshot *out,
 		       struct err *err)
 {
 	struct kept_data kept;
 
-	if (kept_data_find(view, run, &kept, err))
-		return -1;
-	if (kept.ends[kept.newest].is_cut_short)
-		return err_set(err, ERR_CORRUPT,
-			       "%s has the newest data from before run %s, but its WAL is damaged",
-			       kept.members[kept.newest].node, run);
-	if (kept_data_copy(&kept, out, err) || apply_last_entries(&kept, settings, out, err))
+	if (kept_data_find(view, run, &kept, err) || copy_complete(&kept, out, err) ||
+	    apply_last_entries(&kept, settings, out, err))
 		return -1;
 	/* A replay has caught the signals to clean up.  From here on Ctrl-C ends us again. */
 	return fleet_release_signals(view->fleet) ? err_set(err, ERR_CANCELLED, "interrupted") : 0;

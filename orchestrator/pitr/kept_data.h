@@ -22,6 +22,9 @@ struct kept_data {
  */
 size_t kept_data_choose(const struct history_end ends[], size_t count);
 
+/* Whether the WAL of that choice was read to its end, and no member without a database has more. */
+bool kept_data_is_complete(const struct history_end ends[], size_t count, size_t chosen);
+
 /* Reads where each member's files end.  -1: CORRUPT (no database is left), or a node's error. */
 int kept_data_find(const struct discovery *view, const char *run, struct kept_data *out,
 		   struct err *err);

@@ -45,33 +45,32 @@ static void assume_pods(struct discovery *d, size_t i, const struct member *etcd
 }
 
 /* *out stays as it is if the run has not kept that manifest. */
-static int read_kept_pod(struct host *host, const char *run, const char *pod,
+static int read_kept_pod(struct node *node, struct arena *arena, const char *run, const char *pod,
 			 const struct tree **out, struct err *err)
 {
 	scoped(mem) char *path = path_of_run(run, "originals", pod);
 	scoped(buf) struct buf text = BUF_INIT(MANIFEST_MAX);
 	bool is_kept;
 
-	if (node_exists(&host->node, path, deadline_in(READ_MS), &is_kept, err))
+	if (node_exists(node, path, deadline_in(READ_MS), &is_kept, err))
 		return -1;
-	if (is_kept && !node_read(&host->node, path, deadline_in(READ_MS), &text, err))
-		*out = yaml_parse(host->arena, buf_str(&text), text.len, MANIFEST_MAX, err);
+	if (is_kept && !node_read(node, path, deadline_in(READ_MS), &text, err))
+		*out = yaml_parse(arena, buf_str(&text), text.len, MANIFEST_MAX, err);
 	return is_kept && !*out ? -1 : 0;
 }
 
 int with_files_assume_kept(const char *run, struct discovery *d, struct err *err)
 {
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
-		struct host *host = &d->hosts[i];
+		struct node *node = fleet_node(d->fleet, i);
 		const struct tree *etcd_pod = NULL, *api_pod = NULL;
 		struct member etcd = d->cluster.members[i];
-		struct apiserver api = host->api;
-		if (read_kept_pod(host, run, "etcd", &etcd_pod, err) ||
-		    read_kept_pod(host, run, "kube-apiserver", &api_pod, err) ||
-		    (etcd_pod && static_pod_member(host->arena, etcd_pod, &etcd, err)) ||
-		    (api_pod && static_pod_apiserver(host->arena, api_pod, &api, err)))
-			return err_in(err, "%s: the manifests from before run %s", host->node.name,
-				      run);
+		struct apiserver api = d->hosts[i].api;
+		if (read_kept_pod(node, d->arena, run, "etcd", &etcd_pod, err) ||
+		    read_kept_pod(node, d->arena, run, "kube-apiserver", &api_pod, err) ||
+		    (etcd_pod && static_pod_member(d->arena, etcd_pod, &etcd, err)) ||
+		    (api_pod && static_pod_apiserver(d->arena, api_pod, &api, err)))
+			return err_in(err, "%s: the manifests from before run %s", node->name, run);
 		assume_pods(d, i, &etcd, &api);
 	}
 	return 0;

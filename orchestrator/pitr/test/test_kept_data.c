@@ -2,10 +2,9 @@
 #include "base/test/check.h"
 #include "pitr/kept_data.h"
 
-#define END(rev, in_term, in_db, in_wal, ...)                                                 \
-	{                                                                                     \
-		.revision = (rev), .term = (in_term), .applied = (in_db), .stored = (in_wal), \
-		__VA_ARGS__                                                                   \
+#define END(rev, in_term, in_db, ...)                                                           \
+	{                                                                                       \
+		.revision = (rev), .term = (in_term), .applied = (in_db), .stored = __VA_ARGS__ \
 	}
 
 static void test_choose(void)
@@ -27,6 +26,10 @@ static void test_choose(void)
 		CHECK_INT(kept_data_choose(swapped, 2), 1);
 	}
 	CHECK_INT(kept_data_choose(&rows[4][1], 1), 1);
+	CHECK(kept_data_is_complete(rows[4], 2, 0));
+	CHECK(!kept_data_is_complete(rows[6], 2, 0));
+	const struct history_end lags[] = { END(90, 3, 95, 96), END(0, 3, 0, 100) };
+	CHECK(!kept_data_is_complete(lags, 2, 0));
 }
 
 TESTS(TEST(test_choose))

@@ -240,7 +240,7 @@ static void test_bad(void)
 		{ "x save f --yes", "unknown flag: --yes", "'x save --help'" },
 		{ "x -y save f", "unknown flag: --yes", "'x save --help'" },
 		{ "x browse f --without a", "unknown flag: --without", "'x browse --help'" },
-		{ "x rollback f -ojson", "for --output: expected name", "'x rollback --help'" },
+		{ "x resume f -ojson", "for --output: expected wide", "'x resume --help'" },
 		{ "x extract f secret/s -o name", "\"name\" for --output", "" },
 		{ "x -o name extract f secret/s", "\"name\" for --output", "" },
 		{ "x version --nodes a", "unknown flag: --nodes", "'x version --help'" },
@@ -374,7 +374,7 @@ static void test_help(void)
 	CHECK_HAS(text, "Examples:\n");
 	CHECK_HAS(text, "-y, --yes ");
 	text = help_text(&opts, "rollback");
-	CHECK(!strstr(text, "--etcdutl")); /* only the flags that it takes */
+	CHECK(!strstr(text, "--with-files")); /* only the flags that it takes */
 
 	text = help_text(&opts, "save");
 	CHECK(!strstr(text, "--keep-last") && !strstr(text, "--etcd") && !strstr(text, "--cacert"));

@@ -52,6 +52,10 @@ static const struct stored_shape object_meta[] = {
 	PARTS(3, "rules", MANY(1, "operations", TEXT), \
 	      PART(2, "rule", MANY(1, "apiGroups", TEXT), MANY(3, "resources", TEXT))), \
 	SELECTOR(5, "namespaceSelector"), SELECTOR(objects, "objectSelector"))
+#define TEMPLATE(number) PART(number, "template", { 0 })
+#define REPLICATED(updated, ready) PART(2, "spec", ONE(1, "replicas", NUMBER), TEMPLATE(3)), \
+	PART(3, "status", ONE(1, "observedGeneration", NUMBER), ONE(2, "replicas", NUMBER), \
+	     ONE(updated, "updatedReplicas", NUMBER), ONE(ready, "readyReplicas", NUMBER))
 
 /* The last one is for all other kinds. */
 static const struct stored_shape kinds[] = {
@@ -59,8 +63,13 @@ static const struct stored_shape kinds[] = {
 	     ONE(4, "immutable", FLAG)),
 	KIND("CronJob", PART(2, "spec", ONE(1, "schedule", TEXT), ONE(4, "suspend", FLAG)),
 	     PART(3, "status", ONE(4, "lastScheduleTime", TIME))),
+	KIND("DaemonSet", PART(2, "spec", TEMPLATE(2)),
+	     PART(3, "status", ONE(3, "desiredNumberScheduled", NUMBER),
+		  ONE(4, "numberReady", NUMBER), ONE(5, "observedGeneration", NUMBER),
+		  ONE(6, "updatedNumberScheduled", NUMBER))),
+	KIND("Deployment", REPLICATED(3, 7)),
 	KIND("Endpoints", PARTS(2, "subsets", PARTS(1, "addresses", ONE(1, "ip", TEXT)))),
-	KIND("Job", PART(2, "spec", ONE(10, "suspend", FLAG)),
+	KIND("Job", PART(2, "spec", ONE(7, "backoffLimit", NUMBER), ONE(10, "suspend", FLAG)),
 	     PART(3, "status",
 		  PARTS(1, "conditions", ONE(1, "type", TEXT), ONE(2, "status", TEXT)))),
 	KIND("Lease", PART(2, "spec", ONE(1, "holderIdentity", TEXT), ONE(4, "renewTime", TIME))),
@@ -70,13 +79,20 @@ static const struct stored_shape kinds[] = {
 				ONE(3, "effect", TEXT)))),
 	KIND("PersistentVolume", PART(3, "status", ONE(1, "phase", TEXT)),
 	     PART(2, "spec", ONE(5, "persistentVolumeReclaimPolicy", TEXT),
+		  PART(2, "persistentVolumeSource", PART(22, "csi", ONE(2, "volumeHandle", TEXT))),
 		  PART(4, "claimRef", ONE(2, "namespace", TEXT), ONE(3, "name", TEXT),
 		       ONE(4, "uid", TEXT)))),
-	KIND("PersistentVolumeClaim", PART(2, "spec", ONE(3, "volumeName", TEXT))),
+	KIND("PersistentVolumeClaim",
+	     PART(2, "spec", MANY(1, "accessModes", TEXT), ONE(3, "volumeName", TEXT))),
+	KIND("Pod", PART(3, "status", ONE(1, "phase", TEXT)),
+	     PART(2, "spec", ONE(10, "nodeName", TEXT),
+		  PARTS(1, "volumes", PART(2, "volumeSource", PART(10, "persistentVolumeClaim",
+			ONE(1, "claimName", TEXT), ONE(2, "readOnly", FLAG)))))),
 	KIND("Secret", ONE(2, "data", BYTES_MAP), ONE(3, "type", TEXT), ONE(5, "immutable", FLAG)),
 	KIND("Service", PART(2, "spec", PARTS(1, "ports", ONE(5, "nodePort", NUMBER)),
 			     ONE(2, "selector", TEXT_MAP), ONE(4, "type", TEXT),
 			     ONE(12, "healthCheckNodePort", NUMBER), MANY(18, "clusterIPs", TEXT))),
+	KIND("StatefulSet", REPLICATED(5, 3)),
 	KIND("ValidatingWebhookConfiguration", WEBHOOKS(10)),
 	KIND("", { 0 }),
 };
@@ -188,6 +204,96 @@ struct stored_field stored_field_get(struct stored_field in, const char *name)
 		if (bolt_is(f.name, name))
 			return f;
 	return (struct stored_field){ .shape = NULL };
+}
+
+/* Takes the first name off a path. */
+static struct bolt_slice take_name(const char **path)
+{
+	const struct bolt_slice name = { (const uint8_t *)*path, strcspn(*path, ".") };
+
+	*path += name.len + ((*path)[name.len] == '.');
+	return name;
+}
+
+struct stored_field stored_field_at(struct bolt_slice value, const char *path)
+{
+	struct stored_field at = stored_object_open(value, NULL);
+
+	while (*path) {
+		const struct bolt_slice name = take_name(&path);
+		struct stored_field in = at;
+		do {
+			if (!stored_field_next(&in, &at))
+				return (struct stored_field){ .shape = NULL };
+		} while (bolt_compare(at.name, name));
+	}
+	return at;
+}
+
+uint64_t stored_field_number(struct stored_field field)
+{
+	uint64_t number = field.number + bolt_is(field.bytes, "true");
+
+	for (size_t i = 0; i < field.bytes.len && isdigit(field.bytes.data[i]); i++)
+		number = 10 * number + (uint64_t)(field.bytes.data[i] - '0');
+	return number;
+}
+
+/* Copies a message with a change at `path` inside its field `number`, which has that shape. */
+static void copy_with(struct bolt_slice message, unsigned number, const struct stored_shape *shape,
+		      const char *path, struct bolt_slice bytes, struct buf *out)
+{
+	scoped(buf) struct buf inner = BUF_SECRET(out->max);
+	struct proto p = proto_of(message.data, message.len);
+	struct proto_field f;
+
+	if (*path) {
+		const struct bolt_slice name = take_name(&path);
+		for (shape = shape->fields; !bolt_is(name, shape->name);)
+			shape++;
+		copy_with(bytes_in(message, number), shape->number, shape, path, bytes, &inner);
+		bytes = (struct bolt_slice){ (const uint8_t *)buf_str(&inner), inner.len };
+	}
+	for (const uint8_t *from = p.at; proto_next(&p, &f); from = p.at)
+		if (f.number != number)
+			buf_add(out, from, (size_t)(p.at - from));
+		else if (bytes.data)
+			proto_add_bytes(out, number, bytes.data, bytes.len);
+}
+
+/* Whether the table has that path.  An empty message counts, which stored_field_at() skips. */
+static bool has_path(const struct stored_shape *shape, const char *path)
+{
+	const struct bolt_slice name = take_name(&path);
+
+	for (shape = shape->fields; shape && shape->number; shape++)
+		if (bolt_is(name, shape->name))
+			return !*path || has_path(shape, path);
+	return false;
+}
+
+struct bolt_slice stored_object_with(struct arena *arena, struct bolt_slice value, const char *path,
+				     struct bolt_slice bytes)
+{
+	scoped(buf) struct buf out = BUF_SECRET(2 * (value.len + bytes.len) + 64);
+	const struct stored_shape *shape = stored_object_open(value, NULL).shape;
+	const struct bolt_slice old = stored_field_at(value, path).bytes;
+
+	if (shape ? !has_path(shape, path) || !*shape->name : !old.len)
+		return value;
+	if (shape) {
+		buf_add(&out, "k8s", 4);
+		copy_with((struct bolt_slice){ value.data + 4, value.len - 4 }, 2, shape, path,
+			  bytes, &out);
+	} else {
+		const size_t before = (size_t)(old.data - value.data);
+		bytes = bytes.data ? bytes : bolt_text("null");
+		buf_add(&out, value.data, before);
+		buf_add(&out, bytes.data, bytes.len);
+		buf_add(&out, old.data + old.len, value.len - before - old.len);
+	}
+	return (struct bolt_slice){ memcpy(arena_alloc(arena, out.len), out.data, out.len),
+				    out.len };
 }
 
 /* {1 seconds, 2 nanoseconds}; in JSON "2026-12-24T18:00:00Z", or with ".123456" before the Z. */

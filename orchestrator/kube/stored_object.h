@@ -81,6 +81,20 @@ bool stored_field_next(struct stored_field *in, struct stored_field *out);
 /* The first field of that name. */
 struct stored_field stored_field_get(struct stored_field in, const char *name);
 
+/* The first field at a path of names, such as "spec.claimRef.uid".  The value may be empty. */
+struct stored_field stored_field_at(struct bolt_slice value, const char *path);
+
+/* A number, or 1 for a flag that is set; 0 for no field. */
+uint64_t stored_field_number(struct stored_field field);
+
+/*
+ * A copy in the arena whose field at `path` has other bytes: a text that needs no escapes, or a
+ * message in the value's own format.  Without bytes (all 0) a number is removed.  A value that
+ * lacks the field, or cannot be read, stays as it is.
+ */
+struct bolt_slice stored_object_with(struct arena *arena, struct bolt_slice value, const char *path,
+				     struct bolt_slice bytes);
+
 /* A Time or MicroTime in milliseconds since 1970; 0: it is none. */
 uint64_t stored_field_time_ms(struct stored_field time);
 

@@ -100,13 +100,22 @@ earlier_restore() {
 	assert_no_lock
 }
 
-@test "rollback: another run has ended" {
+@test "rollback, whose plan has all of the old WAL: another run has ended" {
 	one_node
 	earlier_restore
 	in_node touch $RUNS/$RUN/committed
 	in_node cp -r /etc/kubernetes/manifests $RUNS/$RUN/originals
 	etcd_stop
 	mkdir "$NODE/etcd-data/.before-$RUN"
+	cp -r "$NODE"/etcd-data/{member,.before-$RUN/}
+	etcd_start
+	# The old data has its last write only in the WAL.
+	local last
+	last=$(etcdctl put /last x -w json | jq .header.revision)
+	cp -r "$NODE"/etcd-data/{member/wal,.before-$RUN/member/}
+	run -0 --separate-stderr on_node rollback $RUN --etcd "$ETCD/etcd" --dry-run=server -o json
+	assert_json ".snapshot.revision == $last"
+	etcd_stop
 	cp -r "$NODE"/etcd-data/{member,.before-$RUN/}
 	until_question rollback $RUN --nodes cp-1=127.0.0.1
 	another_run_ends

@@ -21,9 +21,13 @@ setup_file() {
 	assert_equal "$(configmap settings)" saved
 	SEEN=$(k get --raw '/api/v1/configmaps?limit=1' | jq -r .metadata.resourceVersion)
 
+	defer delete lease/kept
+	put '{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: kept}}'
+
 	# from a machine that has no journal of the restore
 	XDG_STATE_HOME=$SHARED/elsewhere run -0 watched \
-		at_terminal "kind-$CLUSTER" rollback --nodes "$NODES" -v 9 --report "$SHARED/r.json"
+		at_terminal "kind-$CLUSTER" rollback --keep-running --nodes "$NODES" -v 9 \
+		--report "$SHARED/r.json"
 	echo "$output" >"$SHARED/rollback"
 	ROLLBACK=$(run_of)
 }
@@ -55,6 +59,7 @@ setup_file() {
 
 @test "the data from before the restore is back on every member" {
 	assert_equal "$(configmap settings)" later
+	k get lease kept
 	wait_for 30 "members that agree" members_agree
 	assert_nothing_left
 }

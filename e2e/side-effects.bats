@@ -36,7 +36,7 @@ plan() { on_node restore "$@" --dry-run=server; }
 @test "the plan names nodes that have joined, nodes that come back, and API servers that are gone" {
 	run -0 plan "$SHARED/s.db" -o wide
 	assert_line --regexp 'kubelets .* 2 nodes .*: worker-8, worker-9'
-	assert_line --regexp 'nodes +1 .*reappear: worker-1'
+	assert_line --regexp 'nodes +deleted .*: nodes/worker-1'
 	assert_line --regexp '1 .*API servers.*: 10.9.9.9;'
 	assert_line --regexp 'leases +1;'
 	assert_line --regexp 'revisions +bumped by [0-9]+'
@@ -45,9 +45,30 @@ plan() { on_node restore "$@" --dry-run=server; }
 
 @test "the plan names the volumes that were created or deleted since the snapshot" {
 	run -0 plan "$SHARED/s.db"
-	assert_line --regexp 'volumes +1 created .*without a PersistentVolume: pv-new$'
-	assert_line --regexp ' 1 deleted .*without .* data: pv-old$'
-	refute_output --partial pv-same
+	assert_line --regexp 'volumes +new .*without a PersistentVolume .1.: [a-z]+/pv-new$'
+	assert_line --regexp 'volumes +deleted .*without their data.*: [a-z]+/pv-old$'
+	refute_line --regexp '^  volumes .*pv-same'
+}
+
+@test "a resumed deletion of a volume is refused, also if only the member's files show it" {
+	local claim=/registry/persistentvolumeclaims/a/data
+	node_start
+	node_restorable
+	etcdctl put /registry/configmaps/kube-system/kubeadm-config x
+	etcdctl put /registry/persistentvolumes/disk "$(jq -nc '{metadata: {uid: "v"}, spec: {claimRef:
+		{namespace: "a", name: "data", uid: "c"}, persistentVolumeReclaimPolicy: "Delete"}}')"
+	etcdctl put $claim '{"metadata":{"uid":"c","deletionTimestamp":"2026-01-01T00:00:00Z"}}'
+	etcdctl snapshot save "$WORK/s.db"
+	etcdctl put $claim '{"metadata":{"uid":"c"}}'
+	run -0 on_node diff "$WORK/s.db" --live
+	assert_line --regexp '^ERASED .*/disk'
+	etcd_stop
+	run -1 on_node restore "$WORK/s.db" --yes
+	assert_line --regexp '^hint: .*--keep-running.*--ignore-check volumes'
+	run -0 --separate-stderr plan "$WORK/s.db" --ignore-check volumes -o json
+	assert_json '.effects[0] | .effect == "erasedVolumes" and .objects[0].name == "disk"'
+	run -0 --separate-stderr plan "$WORK/s.db" --keep-running -o json
+	assert_json '[.effects[].effect] == ["retainedVolumes"]'
 }
 
 @test "data of a newer Kubernetes, or under a key that the API server lacks, is refused" {
@@ -89,7 +110,7 @@ plan() { on_node restore "$@" --dry-run=server; }
 	run -2 plan "$SHARED/CORRUPT.db" --ignore-check alarms --keep-alarms
 }
 
-@test "etcd's auth is told, and the plan is made though etcd denies listing the nodes" {
+@test "etcd's auth is told, and the plan is made though etcd denies reading the present" {
 	node_start
 	node_restorable
 	etcdctl user add root:x
@@ -98,7 +119,7 @@ plan() { on_node restore "$@" --dry-run=server; }
 	etcdctl --user root:x snapshot save "$WORK/auth.db"
 	run -0 plan "$WORK/auth.db"
 	assert_line --regexp 'auth  .* is on'
-	assert_line --regexp 'nodes: .*permission denied'
+	assert_line --regexp 'not checked .*etcd said'
 }
 
 @test "a snapshot of an older etcd is a warning, also without metadata and a member that answers" {
@@ -114,6 +135,10 @@ plan() { on_node restore "$@" --dry-run=server; }
 	run -0 plan "$WORK/old.db"
 	assert_line --regexp '^warning: .*taken from etcd 3\.[0-9]'
 	assert_output --partial 'no member answers'
+	assert_line --regexp 'not checked +what this does to pods'
+	refute_output --partial kubeadm:
+	run -1 plan "$WORK/old.db" --keep-running
+	assert_line --regexp '^error: .*the present cannot be read'
 }
 
 @test "resources in another etcd are a warning of save, an alarm of status, and in the plan" {

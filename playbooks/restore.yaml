@@ -70,6 +70,8 @@ steps:
   order: one-by-one          # only if members that start together would wait for each other
 - do: wait-etcd              # every member: the right ids, the snapshot's hash, a leader, no new alarm
   on: etcd
+- do: put-records            # --keep-running; an undo drops them with the new data
+  on: first etcd
 - commit: etcd serves the restored data. From here a failed step is retried.
 - do: clear-alarms           # alarms from the snapshot: CORRUPT, and NOSPACE if there is room now
   on: etcd

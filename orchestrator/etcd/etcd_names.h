@@ -7,11 +7,10 @@
 #include "etcd/name_set.h"
 
 /*
- * Where kube-apiserver keeps Nodes, the addresses of API servers and PVs, after the --etcd-prefix.
+ * Where kube-apiserver keeps Nodes and the addresses of API servers, after the --etcd-prefix.
  */
 #define KUBE_NODES_BELOW "/minions/"
 #define KUBE_APIS_BELOW "/masterleases/"
-#define KUBE_VOLUMES_BELOW "/persistentvolumes/"
 /* kubeadm's ClusterRoleBindings, after any --etcd-prefix. */
 #define KUBEADM_BINDINGS "/clusterrolebindings/kubeadm:"
 

@@ -48,16 +48,6 @@ static bool has_dead_webhook(const struct reading *r, struct arena *arena,
 	return false;
 }
 
-static bool is_unfinished_job(const struct tree *job)
-{
-	for (const struct tree *at = tree_first(tree_get(job, "status"), "conditions"); at;
-	     at = at->next)
-		if (text_same(tree_string(at, "status"), "True") && tree_string(at, "type") &&
-		    text_among(tree_string(at, "type"), " Complete Failed "))
-			return false;
-	return job && !tree_is_true(tree_get(job, "spec"), "suspend");
-}
-
 static int visit_object(void *arg, const struct etcd_kv *kv, struct err *err)
 {
 	const struct reading *r = arg;
@@ -70,19 +60,14 @@ static int visit_object(void *arg, const struct etcd_kv *kv, struct err *err)
 		return 0;
 	data_needs_add(&r->out->needs, r->db->prefix, kv->key, value, kv->main);
 	object_name_of(r->db->prefix, kv->key, &object);
-	const bool job = bolt_is(object.resource, "jobs") && !object.group.len;
 	const bool api_service = bolt_is(object.resource, "apiservices");
 	const bool webhook = bolt_is(object.resource, "validatingwebhookconfigurations") ||
 			     bolt_is(object.resource, "mutatingwebhookconfigurations");
-	if (!job && !api_service && !webhook)
+	if (!api_service && !webhook)
 		return 0;
 	scoped(arena) struct arena *arena = arena_new();
 	const struct tree *stored = stored_object_read(arena, value.data, value.len);
 	const char *name = bolt_strdup(arena, object.name);
-	if (job && is_unfinished_job(stored))
-		add_hazard(
-			r, &r->out->jobs,
-			arena_printf(arena, "%s/%s", bolt_strdup(arena, object.namespace_), name));
 	if (api_service && has_no_backend(r, arena, tree_at(stored, "spec", "service", NULL)))
 		add_hazard(r, &r->out->api_services, name);
 	if (webhook && has_dead_webhook(r, arena, stored))

@@ -20,7 +20,6 @@ struct kube_hazards {
 	/* fail closed and have no backend: "validatingwebhookconfiguration/policy" */
 	struct hazard_list webhooks;
 	struct hazard_list api_services; /* have no backend: "v1beta1.metrics.k8s.io" */
-	struct hazard_list jobs;         /* have not ended, and are not suspended: "shop/import" */
 	char kubeadm_version[32];        /* kubernetesVersion in kubeadm-config; "": not known */
 	struct data_needs needs;         /* of the current objects */
 	struct other_prefixes others;    /* of keys that are not below the database's prefix */

@@ -83,8 +83,6 @@ static int visit_key(struct reading *r, const struct bolt_entry *entry, struct e
 		update_names(r, &r->out->nodes, &kv, strlen(KUBE_NODES_BELOW));
 	else if (etcd_key_below(kv.key, KUBE_APIS_BELOW))
 		update_names(r, &r->out->api_servers, &kv, strlen(KUBE_APIS_BELOW));
-	else if (etcd_key_below(kv.key, KUBE_VOLUMES_BELOW))
-		update_names(r, &r->out->volumes, &kv, strlen(KUBE_VOLUMES_BELOW));
 	else if (etcd_key_below(kv.key, KUBEADM_BINDINGS))
 		update_names(r, &r->out->bindings, &kv, strlen(KUBEADM_BINDINGS));
 	else if (bolt_is(kv.key, CLUSTER_INFO_KEY))

@@ -24,7 +24,6 @@ struct side_effects {
 	char uid[KUBE_UID_SIZE];     /* of the namespace kube-system; "": missing or encrypted */
 	struct name_set nodes;       /* names of the Node objects */
 	struct name_set api_servers; /* addresses of API servers */
-	struct name_set volumes;     /* names of the PersistentVolumes */
 	struct name_set bindings;    /* kubeadm's ClusterRoleBindings, without their "kubeadm:" */
 };
 

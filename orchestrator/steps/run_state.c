@@ -67,6 +67,7 @@ static const struct field {
 	FIELD("bumpRevision", NUMBER, bump_revision),
 	FIELD("carriedAlarms", NUMBER_32, snapshot_alarms),
 	FIELD("carriedAuth", BOOL, snapshot_has_auth),
+	FIELD("keepRunning", BOOL, keeps_running),
 	FIELD("keepAlarms", BOOL, keep_alarms),
 	FIELD("unknownNodes", TEXT, nodes_joined_later),
 	FIELD("catchUpIndex", NUMBER, catch_up_after.index),

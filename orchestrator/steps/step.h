@@ -179,7 +179,16 @@ struct play_ctx {
 	 * Asks for /readyz at the kubeconfig's address, where users reach the API; NULL: not known.
 	 */
 	int (*endpoint_ready)(void *arg, uint64_t deadline, struct err *err);
-	void *endpoint_arg;
+	/*
+	 * With `keeps_running`, present records go on top of the restored data.  choose_records()
+	 * sets the next two.  It is called on the main thread, once the old data has been put
+	 * aside.
+	 */
+	bool keeps_running;
+	int (*choose_records)(void *arg, struct err *err);
+	struct etcd_write *records;
+	size_t record_count;
+	void *plan; /* the argument of both functions */
 	/* too many members are lost for a quorum: skip every step that waits for etcd */
 	bool quorum_lost;
 	bool cluster_down; /* etcd had no quorum when this process began: see discover_is_down() */
@@ -328,7 +337,7 @@ int services_ensure_stopped(struct node *node, const struct play_ctx *ctx, uint6
 			    struct err *err);
 
 /* step_etcd.c */
-step_fn step_wait_etcd, step_wait_survivor;
+step_fn step_wait_etcd, step_wait_survivor, step_put_records;
 /*
  * The loop of these: waits until the member has the expected ids, voters and a leader, and passes
  * `check`.  gave_up is asked after each failure; true ends the wait with err.

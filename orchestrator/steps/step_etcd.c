@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "etcd/cluster_check.h"
 #include "etcd/etcd_alarm.h"
+#include "etcd/etcd_records.h"
 #include "service/probe.h"
 #include "steps/catch_up.h"
 
@@ -206,5 +207,22 @@ int evaluate_wait_etcd(const struct play_ctx *ctx, struct err *err)
 				       "%s and %s have different data (HashKV %08x and %08x)",
 				       ctx->cluster->members[0].name, ctx->cluster->members[i].name,
 				       ctx->nodes[0].hash, ctx->nodes[i].hash);
+	return ctx->keeps_running ? ctx->choose_records(ctx->plan, err) : 0;
+}
+
+int step_put_records(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
+{
+	if (!ctx->record_count)
+		return 0;
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(node, play_node(ctx, node)->member, deadline, err);
+	if (!client || node_check_guard(node, deadline, err) ||
+	    etcd_write(client, ctx->records, ctx->record_count, false, err))
+		return -1;
+	for (size_t i = 0; i < ctx->record_count; i++)
+		if (!ctx->records[i].revision)
+			return err_set(err, ERR_ETCD, "etcd has not written %s",
+				       ctx->records[i].key);
 	return 0;
 }

@@ -13,6 +13,11 @@ static bool catches_up(const struct play_ctx *ctx)
 	return ctx->catch_up_after.index;
 }
 
+static bool keeps_running(const struct play_ctx *ctx)
+{
+	return ctx->keeps_running;
+}
+
 static bool has_alarms(const struct play_ctx *ctx)
 {
 	return ctx->snapshot_alarms && !ctx->keep_alarms;
@@ -81,6 +86,9 @@ const struct step_type step_types[] = {
 	{ "wait-etcd", NULL, "waiting until the members are healthy and agree on their data",
 	  STEP_READS, SECONDS(180), SECONDS(1800), .run = step_wait_etcd,
 	  .evaluate = evaluate_wait_etcd },
+	{ "put-records", NULL, "putting the records of what exists on top of the restored data",
+	  STEP_WRITES, SECONDS(1800), SECONDS(6 * 3600), .run = step_put_records,
+	  .has_work = keeps_running },
 	{ "clear-alarms", NULL, "clearing the alarms that came with the snapshot", STEP_CHANGES,
 	  SECONDS(60), SECONDS(600), .run = step_clear_alarms, .has_work = has_alarms,
 	  .serves = true },

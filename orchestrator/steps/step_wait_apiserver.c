@@ -88,7 +88,7 @@ int evaluate_wait_apiserver(const struct play_ctx *ctx, struct err *err)
 
 	/* the address may lead to the node that failed */
 	if (play_any_left_out(ctx) || !ctx->endpoint_ready ||
-	    !ctx->endpoint_ready(ctx->endpoint_arg, deadline_in(ENDPOINT_MS), err))
+	    !ctx->endpoint_ready(ctx->plan, deadline_in(ENDPOINT_MS), err))
 		return 0;
 	if (err->code == ERR_CANCELLED)
 		return -1;

@@ -102,6 +102,9 @@ const struct flag change_flags[] = {
 };
 
 const struct flag going_back_flags[] = {
+	{ GROUP_ACTION, "keep-running", 0, FLAG_BOOL, OPTION(plan.keeps_running), NULL,
+	  "Keep the present records of nodes, pods, Jobs and volumes, so that the controllers make "
+	  "an ordinary rollout" },
 	{ GROUP_ACTION, "bump-revision", 0, FLAG_CHOICE, OPTION(plan.bump_revision), "true|false",
 	  "Bump revision numbers, so that controllers notice the change (default: true)" },
 	{ 0 },
@@ -155,6 +158,10 @@ const struct safety_check safety_checks[] = {
 	  "data that is encrypted with a key that an API server lacks" },
 	{ "unlisted-members", OPTION(plan.ignores_unlisted_members), "force-unlisted-member",
 	  "a node that the other members do not list, which becomes a member again" },
+	{ "volumes", OPTION(plan.ignores_volumes), NULL,
+	  "data in which a volume that still exists is being deleted" },
+	{ "writers", OPTION(plan.ignores_writers), NULL,
+	  "an old and a new pod that can write to one volume at once" },
 	{ "pki", OPTION(snapshot.ignores_pki), "force-pki",
 	  "control plane files whose CAs or keys are not those of the snapshot" },
 	{ "pods", OPTION(rebuild.ignores_pods), "force-pods",

@@ -177,10 +177,10 @@ struct command {
 	const char *examples;
 	const struct flag *flags[16]; /* tables of flags; global_flags are always taken */
 	const struct flag
-		*unlisted[5];     /* those of the tables that belong to another command's help */
-	const char *ignorable[8]; /* the checks that its --ignore-check takes */
-	const char *old_name;     /* which only gets a hint; NULL: none */
-	const char *see_also;     /* lines that say where they are described */
+		*unlisted[5];      /* those of the tables that belong to another command's help */
+	const char *ignorable[12]; /* the checks that its --ignore-check takes */
+	const char *old_name;      /* which only gets a hint; NULL: none */
+	const char *see_also;      /* lines that say where they are described */
 	/* Returns the exit status, or -1 if the status follows from err->code. */
 	int (*run)(const struct options *opts, struct err *err);
 };

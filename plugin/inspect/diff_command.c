@@ -244,7 +244,35 @@ static void print_names(const struct db_diff *d)
 			     (unsigned long long)d->names_left_out);
 }
 
-static int print_diff(const struct side *from, const struct side *to, const struct db_diff *d,
+static int find_effects(struct side *target, struct side *present, struct arena *arena,
+			struct effects *out, struct err *err)
+{
+	scoped(objects) struct objects all = objects_new(present->db.prefix);
+
+	if (objects_read(&all, &target->db, &present->db, err))
+		return -1;
+	objects_compare(&all);
+	*out = effects_find(&all, arena);
+	return 0;
+}
+
+static void print_effects(const struct effects *effects, bool wide, struct arena *arena)
+{
+	size_t shown = 0;
+
+	for (enum effect effect = 0; effect < EFFECTS; effect++) {
+		if (!effects->lists[effect])
+			continue;
+		if (!shown++) {
+			print_line("%s", "");
+			print_line("A restore without --keep-running would lead to:");
+		}
+		print_field(effect_types[effect].label, "%s",
+			    going_back_line(effects, effect, wide, arena));
+	}
+}
+
+static int print_diff(struct side *from, struct side *to, const struct db_diff *d,
 		      const struct options *opts, struct err *err)
 {
 	static const struct column lines[] = { { "same", .key = "same" },
@@ -253,8 +281,15 @@ static int print_diff(const struct side *from, const struct side *to, const stru
 					       { "changed", .key = "changed" },
 					       { 0 } };
 	scoped(arena) struct arena *arena = arena_new();
-	const struct tree *top = diff_tree(arena, from, to, d, opts->names);
+	struct tree *top = diff_tree(arena, from, to, d, opts->names);
+	struct effects effects = { .volumes_unknown = false };
 
+	/* An etcd that has lost its data knows nothing of what runs. */
+	if (opts->live && to->info.revision >= from->info.revision) {
+		if (find_effects(from, to, arena, &effects, err))
+			return -1;
+		tree_set(arena, top, "effects", effects_document(&effects, arena));
+	}
 	if (output_is_document(opts->print.output))
 		return print_tree(top, opts->print.output, err);
 	if (opts->print.output == OUTPUT_NAME) {
@@ -270,6 +305,7 @@ static int print_diff(const struct side *from, const struct side *to, const stru
 		    (unsigned long long)d->self_changing[DIFF_REMOVED],
 		    (unsigned long long)d->self_changing[DIFF_CHANGED]);
 	print_tables(arena, top, d, opts);
+	print_effects(&effects, opts->print.output == OUTPUT_WIDE, arena);
 	return print_flush(err);
 }
 

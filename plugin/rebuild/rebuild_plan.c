@@ -358,6 +358,8 @@ void rebuild_show(const struct rebuild *r, const struct plan *plan, struct disco
 	show_backups(r);
 	for (const struct tree *at = r->play.nodes[0].images->first; wide && at; at = at->next)
 		print_plan_line("image", "%s", at->text);
+	print_plan_line("not checked",
+			"what this does to pods, volumes, nodes and access: no member is left");
 	after_restore_show(plan, d, wide);
 	print_plan_line("on failure", "if etcd does not start, every host is made blank again");
 }

@@ -6,9 +6,7 @@
 #include "plugin/cli/output.h"
 #include "plugin/restore/plan.h"
 
-#include <stdio.h>
-
-enum { ASK_MS = 15 * 1000, SHOWN = 5, SHOWN_WIDE = 500, UNKNOWN_TEXT_MAX = 16 * 1024 };
+enum { ASK_MS = 15 * 1000, SHOWN = 5, UNKNOWN_TEXT_MAX = 16 * 1024 };
 
 int after_restore_check(const struct plan_settings *settings, const struct plan *plan,
 			struct err *err)
@@ -102,24 +100,6 @@ int after_restore_names(const struct discovery *discovery, size_t member, const 
 	return client ? etcd_names_read(client, prefix, deadline, discovery->arena, out, err) : -1;
 }
 
-/* A member that is behind the snapshot, or has started empty, knows nothing of the time since. */
-static void ask_volumes(struct plan *plan, const struct discovery *discovery, size_t member)
-{
-	struct after_restore *after = &plan->after;
-	const struct host *found = &discovery->hosts[member];
-	struct name_set now = { .count = 0 };
-
-	after->volumes_known = member_state(found) != MEMBER_EMPTIED &&
-			       found->status.revision >= plan->ctx.snapshot_revision &&
-			       !after_restore_names(discovery, member, KUBE_VOLUMES_BELOW,
-						    deadline_in(ASK_MS), &now, NO_ERR) &&
-			       !now.incomplete && !after->carried.volumes.incomplete;
-	if (!after->volumes_known)
-		return;
-	after->new_volumes = name_set_minus(&now, &after->carried.volumes, plan->arena);
-	after->returning_volumes = name_set_minus(&after->carried.volumes, &now, plan->arena);
-}
-
 void after_restore_ask(struct plan *plan, const struct discovery *discovery)
 {
 	struct after_restore *after = &plan->after;
@@ -131,13 +111,9 @@ void after_restore_ask(struct plan *plan, const struct discovery *discovery)
 		return;
 	after_restore_others_ask(after, discovery);
 	after->stale_apis = find_stale_apis(&after->carried.api_servers, discovery);
-	for (size_t i = 0; i < count && !after->volumes_known; i++)
-		ask_volumes(plan, discovery, order[i]);
 	for (size_t i = 0; i < count && !after->nodes_known; i++) {
-		struct err err = ERR_INIT;
 		after->nodes_known = !after_restore_names(discovery, order[i], KUBE_NODES_BELOW,
-							  deadline_in(ASK_MS), &nodes, &err);
-		snprintf(after->why_unknown, sizeof(after->why_unknown), "%.120s", err.text);
+							  deadline_in(ASK_MS), &nodes, NO_ERR);
 		if (after->nodes_known)
 			after_restore_rights_ask(after, discovery, order[i], deadline_in(ASK_MS));
 	}
@@ -213,59 +189,18 @@ static void show_hazards(const struct plan *plan)
 		    &hazards->webhooks);
 	show_hazard("APIServices", "without a backend, so deleted namespaces will hang",
 		    &hazards->api_services);
-	show_hazard("Jobs", "unfinished in the snapshot, so they may run again", &hazards->jobs);
 	if (kubeadm)
 		print_plan_line("kubeadm", "%s", kubeadm);
 }
 
 static void show_nodes(const struct after_restore *after, const struct discovery *discovery)
 {
-	if (!after->nodes_known) {
-		if (discovery->fleet)
-			print_plan_line("kubelets",
-					"restart them on any node that joined after the "
-					"snapshot (cannot check: no member %s)",
-					after->why_unknown[0] ? arena_printf(discovery->arena,
-									     "lists the nodes: %s",
-									     after->why_unknown)
-							      : plan_no_answer(discovery));
-		return;
-	}
 	if (after->new_nodes.count)
 		print_plan_line("kubelets",
 				"to be restarted on %zu nodes that joined after the "
 				"snapshot: %s",
 				after->new_nodes.count,
 				name_set_text(&after->new_nodes, SHOWN, discovery->arena));
-	if (after->returning_nodes.count)
-		print_plan_line("nodes", "%zu deleted since the snapshot will reappear: %s",
-				after->returning_nodes.count,
-				name_set_text(&after->returning_nodes, SHOWN, discovery->arena));
-}
-
-/* The storage does not go back in time with etcd. */
-static void show_volumes(const struct plan *plan, bool wide)
-{
-	const struct after_restore *after = &plan->after;
-	const size_t shown = wide ? SHOWN_WIDE : SHOWN;
-
-	if (!after->volumes_known && after->carried.volumes.count)
-		print_plan_line("volumes",
-				"any that were deleted since will reappear without their data, and "
-				"newer ones lose their PersistentVolume (cannot check: no member "
-				"lists them)");
-	if (after->new_volumes.count)
-		print_plan_line(
-			"volumes",
-			"%zu created since will stay in the storage without a PersistentVolume: %s",
-			after->new_volumes.count,
-			name_set_text(&after->new_volumes, shown, plan->arena));
-	if (after->returning_volumes.count)
-		print_plan_line(after->new_volumes.count ? "" : "volumes",
-				"%zu deleted since will reappear, also as Bound, but without their "
-				"data: %s",
-				after->returning_volumes.count,
-				name_set_text(&after->returning_volumes, shown, plan->arena));
 }
 
 void after_restore_show(const struct plan *plan, const struct discovery *discovery, bool wide)
@@ -282,6 +217,7 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 				"they are restarted");
 	if (!after->read)
 		return;
+	going_back_show(plan, wide);
 	after_restore_others_show(after, discovery);
 	show_alarms(&plan->ctx, after->carried.alarm_names);
 	if (after->carried.auth)
@@ -301,6 +237,5 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 	show_hazards(plan);
 	after_restore_joined_show(plan);
 	show_nodes(after, discovery);
-	show_volumes(plan, wide);
 	after_restore_rights_show(after);
 }

@@ -20,17 +20,11 @@ struct after_restore {
 	struct name_set stale_apis;  /* API servers in the snapshot that are on none of the nodes */
 
 	bool nodes_known;          /* a live member named the current nodes; the next two are set */
-	char why_unknown[128];     /* the error of that request; "": none */
 	struct name_set new_nodes; /* joined after the snapshot was taken */
 	struct name_set returning_nodes; /* removed since: they come back */
 
-	bool volumes_known; /* a live member that has the later data named all current ones */
-	struct name_set new_volumes,
-		returning_volumes; /* created, and deleted, since the snapshot */
-
 	struct other_prefixes others; /* in the live etcd */
 
-	bool bindings_known;      /* a live member answered: `bindings` is set */
 	struct name_set bindings; /* kubeadm's current ClusterRoleBindings, named as in `carried` */
 };
 

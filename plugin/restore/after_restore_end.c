@@ -68,9 +68,14 @@ static void say_changes(struct plan *plan, const struct discovery *discovery)
 		return;
 	}
 	plan_count_lost_changes(plan, discovery, last);
-	print_notice("%s%llu change%s lost (leases and events included): the old data ends at "
+	if (ctx->keeps_running || plan->lost_changes >= BUMP_MARGIN) {
+		print_notice("%sThe old data ends at revision %llu.",
+			     ctx->keeps_running ? "The records of what exists were kept.  " : "",
+			     (unsigned long long)last);
+		return;
+	}
+	print_notice("%llu change%s lost (leases and events included): the old data ends at "
 		     "revision %llu.",
-		     plan->lost_changes >= BUMP_MARGIN ? "Up to " : "",
 		     (unsigned long long)plan->lost_changes,
 		     plan->lost_changes == 1 ? " was" : "s were", (unsigned long long)last);
 }
@@ -254,8 +259,8 @@ void after_restore_end(const struct plan_settings *settings, struct plan *plan,
 	register_new_nodes(&named, plan->ctx.nodes_joined_later, discovery);
 	after_restore_rights_end(after);
 	if (after->returning_nodes.count)
-		print_notice(
-			"Deleted nodes have reappeared.  Remove them with kubectl delete node: "
-			"%s",
-			name_set_text(&after->returning_nodes, SHOWN, plan->arena));
+		print_notice("Deleted nodes have reappeared.  If their machines are gone, remove "
+			     "them with kubectl delete node: "
+			     "%s",
+			     name_set_text(&after->returning_nodes, SHOWN, plan->arena));
 }

@@ -24,33 +24,28 @@ static const struct right {
 };
 enum { RIGHTS = sizeof(rights) / sizeof(rights[0]) };
 
-/* Also when it is not known whether the cluster has it now. */
-static bool may_be_lost(const struct after_restore *after, const struct right *right)
+static bool is_lost(const struct after_restore *after, const struct right *right)
 {
-	return after->read && !name_set_has(&after->carried.bindings, right->name) &&
-	       (!after->bindings_known || name_set_has(&after->bindings, right->name));
+	return name_set_has(&after->bindings, right->name) &&
+	       !name_set_has(&after->carried.bindings, right->name);
 }
 
 void after_restore_rights_ask(struct after_restore *after, const struct discovery *discovery,
 			      size_t member, uint64_t deadline)
 {
-	for (size_t i = 0; i < RIGHTS && !after->bindings_known; i++)
-		after->bindings_known = may_be_lost(after, &rights[i]) &&
-					!after_restore_names(discovery, member, KUBEADM_BINDINGS,
-							     deadline, &after->bindings, NO_ERR);
+	after_restore_names(discovery, member, KUBEADM_BINDINGS, deadline, &after->bindings,
+			    NO_ERR);
 }
 
 void after_restore_rights_show(const struct after_restore *after)
 {
 	for (size_t i = 0; i < RIGHTS; i++) {
-		if (!may_be_lost(after, &rights[i]))
+		if (!is_lost(after, &rights[i]))
 			continue;
 		print_plan_line("rights",
 				"ClusterRoleBinding kubeadm:%s is not in the snapshot: "
-				"%safterwards %s, until you create it again:",
-				rights[i].name,
-				after->bindings_known ? "" : "if the cluster has it now, ",
-				rights[i].without);
+				"afterwards %s, until you create it again:",
+				rights[i].name, rights[i].without);
 		print_plan_line("", "%s", rights[i].command);
 	}
 }
@@ -58,9 +53,8 @@ void after_restore_rights_show(const struct after_restore *after)
 void after_restore_rights_end(const struct after_restore *after)
 {
 	for (size_t i = 0; i < RIGHTS; i++)
-		if (may_be_lost(after, &rights[i]))
-			print_notice("%s%s: the snapshot had no ClusterRoleBinding kubeadm:%s.  "
+		if (is_lost(after, &rights[i]))
+			print_notice("%s: the snapshot had no ClusterRoleBinding kubeadm:%s.  "
 				     "To create it: %s",
-				     after->bindings_known ? "" : "Perhaps ", rights[i].without,
-				     rights[i].name, rights[i].command);
+				     rights[i].without, rights[i].name, rights[i].command);
 }

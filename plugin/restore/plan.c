@@ -35,6 +35,7 @@ void plan_release(struct plan *plan)
 		return;
 	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
 		catch_up_release(&plan->nodes[i]);
+	going_back_release(&plan->back);
 	kube_free(plan->front);
 	snapshot_release(&plan->snapshot);
 	arena_free(plan->arena);
@@ -96,7 +97,8 @@ int plan_open(const struct plan_settings *settings, const char *name, struct pla
 int plan_open_kept(const struct plan_settings *settings, struct plan *plan,
 		   struct discovery *discovery, struct err *err)
 {
-	const char *run = plan->ctx.target_run;
+	const struct apiserver *api = &discovery->hosts[play_first(&plan->ctx, ROLE_APISERVER)].api;
+	const char *run = plan->ctx.target_run, *version_now = api->version;
 	const struct scratch_settings scratch = { .etcd = settings->pitr->etcd,
 						  .etcdutl = settings->etcdutl,
 						  .deadline = deadline_in(REPLAY_MS) };
@@ -104,6 +106,7 @@ int plan_open_kept(const struct plan_settings *settings, struct plan *plan,
 	if (plan_check_old_data(plan, run, discovery->fleet, err) ||
 	    with_files_assume_kept(run, discovery, err))
 		return -1;
+	plan->back.changes_version = !text_same(version_now, api->version);
 	if (kept_data_snapshot(discovery, run, &scratch, &plan->snapshot, err) ||
 	    plan_read_keys(plan, err) || read_snapshot(settings, plan, err))
 		return err->code != ERR_CORRUPT
@@ -253,6 +256,9 @@ void plan_use_settings(const struct plan_settings *settings, struct plan *plan,
 	const struct kube_settings *kube = settings->discover->kube;
 	const bool meant = !discovery->named_nodes || kube->kubeconfig || kube->context;
 
+	plan->back.view = discovery;
+	plan->ctx.choose_records = going_back_choose_records;
+	plan->ctx.plan = plan;
 	plan->ctx.etcdutl = settings->etcdutl;
 	plan->ctx.operator= run_operator(plan->arena);
 	kube_free(plan->front); /* of an earlier discovery, whose fleet is gone */
@@ -267,7 +273,6 @@ void plan_use_settings(const struct plan_settings *settings, struct plan *plan,
 	plan->front->cancel_fd = discovery->hosts[0].node.cancel_fd;
 	plan->fleet = discovery->fleet;
 	plan->ctx.endpoint_ready = front_ready;
-	plan->ctx.endpoint_arg = plan;
 }
 
 int plan_members_read(struct plan *plan, const struct discovery *discovery, struct err *err)

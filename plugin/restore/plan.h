@@ -12,6 +12,7 @@
 #include "play/play.h"
 #include "plugin/cli/output.h"
 #include "plugin/restore/after_restore.h"
+#include "plugin/restore/going_back.h"
 #include "plugin/restore/missing_members.h"
 #include "run/preflight.h"
 #include "run/run.h"
@@ -30,8 +31,9 @@ struct plan_settings {
 	const char *file; /* --plan */
 	enum choice bump_revision;
 	bool ignores_origin, ignores_unlisted_members, ignores_version, ignores_encryption,
-		ignores_alarms, keep_alarms;
-	bool with_files; /* see with_files.h */
+		ignores_alarms, ignores_volumes, ignores_writers, keep_alarms;
+	bool keeps_running; /* see workloads/keep.h */
+	bool with_files;    /* see with_files.h */
 	/* without --ignore-check alarms; false: a CORRUPT alarm is only a warning */
 	bool refuses_corrupt;
 };
@@ -50,6 +52,7 @@ struct plan {
 	bool wal_goes_on;          /* see plan_look_further() */
 	const char *old_manifests; /* which ones --with-files brings, in words; NULL: none */
 	struct after_restore after;
+	struct going_back back;
 	struct kube *front; /* the API at the kubeconfig's address; NULL if unknown or not needed */
 	const struct kube_settings *endpoint; /* of a kubeconfig for this cluster; NULL: none */
 	struct fleet *fleet; /* the discovery's, whose signals end the wait for `front` */

@@ -179,8 +179,10 @@ int preflight_restore(const struct plan_settings *settings, struct plan *plan,
 		plan->ctx.catch_up_timeline = plan->snapshot.recovery->members_timeline;
 	}
 	check_unlisted_members(settings, discovery, out);
-	if (all_nodes_were_read(discovery))
+	if (all_nodes_were_read(discovery)) {
 		plan_check_data(settings, plan, discovery, NULL, out);
+		going_back_check(settings, plan, discovery, out);
+	}
 	preflight_add(out, "alarms", &ERR_INIT); /* plan_open() has refused what it must */
 	if (settings->with_files && all_nodes_were_read(discovery)) {
 		struct err images = ERR_INIT;

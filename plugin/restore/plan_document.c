@@ -5,7 +5,7 @@
 
 #include <errno.h>
 
-enum { PLAN_MAX = 256 * 1024 };
+enum { PLAN_MAX = 64 * 1024 * 1024 };
 
 #define KIND "RestorePlan"
 
@@ -86,6 +86,12 @@ struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 		tree_set_string(arena, doc, "manifests", plan->old_manifests);
 	if (plan->left_out.count)
 		tree_set_string(arena, doc, "leftOut", left_out_text(arena, &plan->left_out));
+	if (plan->ctx.keeps_running)
+		tree_set_bool(arena, doc, "keepRunning", true);
+	if (plan->back.is_compared)
+		tree_set(arena, doc, "effects", effects_document(&plan->back.effects, arena));
+	if (plan->back.why_not)
+		tree_set_string(arena, doc, "effectsUnknown", plan->back.why_not);
 	tree_set_string(arena, doc, "playbook", book->name);
 	tree_set_string(arena, doc, "playbookSHA256", book->sha256);
 	tree_set(arena, doc, "steps", steps_list(arena, book));
@@ -177,6 +183,8 @@ int plan_compare(const struct plan *plan, const char *path, struct err *err)
 			      recovery_revision(plan), err);
 	compare_value(NULL, "--with-files", tree_string(doc, "manifests"), plan->old_manifests,
 		      err);
+	compare_value(NULL, "--keep-running", tree_string(doc, "keepRunning"),
+		      plan->ctx.keeps_running ? "true" : NULL, err);
 	compare_value(NULL, "the playbook", tree_string(doc, "playbookSHA256"),
 		      plan->ctx.playbook_sha256, err);
 	compare_value(NULL, "the list of other hosts", tree_string(doc, "otherHosts"),

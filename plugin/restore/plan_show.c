@@ -42,16 +42,20 @@ void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 		print_plan_line("now",
 				"revision %llu: all that is written until etcd stops is kept, too",
 				(unsigned long long)now);
+	/* After a clean, nobody knows which numbers a restore has skipped. */
+	else if (now > before && (plan->lost_changes >= BUMP_MARGIN || plan->ctx.keeps_running))
+		print_plan_line("now", "revision %llu: all changes since the %s will be lost%s",
+				(unsigned long long)now,
+				plan->snapshot.recovery ? "recovery point" : "snapshot",
+				plan->ctx.keeps_running ? ", except for the records that are kept"
+							: "");
 	else if (now > before)
-		print_plan_line(
-			"now",
-			"revision %llu: %s%llu change%s since the %s will be lost "
-			"(leases and events included), and all later ones",
-			(unsigned long long)now,
-			/* after a clean, nobody knows which numbers a restore has skipped */
-			plan->lost_changes >= BUMP_MARGIN ? "up to " : "",
-			(unsigned long long)plan->lost_changes, plan->lost_changes == 1 ? "" : "s",
-			plan->snapshot.recovery ? "recovery point" : "snapshot");
+		print_plan_line("now",
+				"revision %llu: %llu change%s since the %s will be lost "
+				"(leases and events included), and all later ones",
+				(unsigned long long)now, (unsigned long long)plan->lost_changes,
+				plan->lost_changes == 1 ? "" : "s",
+				plan->snapshot.recovery ? "recovery point" : "snapshot");
 	else if (plan->snapshot.recovery)
 		print_plan_line("now", "revision %llu: no member has more",
 				(unsigned long long)now);

@@ -20,6 +20,7 @@ static int plan_restore(struct operation_ctx *c, struct err *err)
 	plan->own = *(const struct tree **)c->own;
 	if (!plan->own)
 		plan_keep(plan, "newBase", new_base_plan(&opts->save, &opts->discover, plan));
+	plan->ctx.keeps_running = is_client && opts->plan.keeps_running;
 	if (is_client && plan_from_api(&opts->discover, plan, c->view, err))
 		return -1;
 	return is_client && opts->plan.file ? plan_compare(plan, opts->plan.file, err) : 0;
@@ -60,7 +61,8 @@ const struct operation restore_operation = { plan_restore,
 					     show_restore,
 					     restore_describe,
 					     .end = after_restore_end,
-					     .finish = restore_finish };
+					     .finish = restore_finish,
+					     .wait = going_back_wait };
 
 int restore_run(const struct options *opts, const struct tree *own, struct err *err)
 {
@@ -125,6 +127,9 @@ const struct command restore_command = {
 		"  # The data is damaged: lose nothing\n"
 		"  kubectl etcd-backup restore --at last --from s3://backups/prod\n"
 		"\n"
+		"  # Go back in time by an ordinary rollout\n"
+		"  kubectl etcd-backup restore --at 14:02 --keep-running\n"
+		"\n"
 		"  # Go back to before an upgrade\n"
 		"  kubectl etcd-backup restore --at 14:02 --from s3://backups/prod --with-files\n"
 		"\n"
@@ -137,7 +142,7 @@ const struct command restore_command = {
 	.flags = { change_flags, pitr_flags, restore_flags, going_back_flags, ignore_flags,
 		   restoring_flags, snapshot_flags, new_base_flags, skip_hash_flags, report_flags,
 		   ssh_flags, cluster_flags, s3_flags },
-	.ignorable = { "origin", "signature", "alarms", "version", "encryption",
-		       "unlisted-members" },
+	.ignorable = { "origin", "signature", "alarms", "version", "encryption", "unlisted-members",
+		       "volumes", "writers" },
 	.run = cmd_restore,
 };

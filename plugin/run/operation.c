@@ -220,7 +220,11 @@ int operation_finish(struct operation_ctx *c, int status, struct err *err)
 	if (journal) /* without this line, a resume only does the same again */
 		journal_add(journal, "finish", NULL, NULL, NULL, NO_ERR);
 	journal_free(journal);
-	return status ? status : operation_await_archive(c->opts, url, nodes, err);
+	if (!status)
+		status = operation_await_archive(c->opts, url, nodes, err);
+	if (!status && !plan->ctx.quorum_lost && plan->operation->wait)
+		status = plan->operation->wait(plan, c->view, err);
+	return status;
 }
 
 static int apply_playbook(struct operation_ctx *c, enum run_kind how, struct err *err)

@@ -53,8 +53,12 @@ struct operation {
 	/* Follows that line, if etcd has a quorum.  What fails here is a warning. */
 	void (*end)(const struct plan_settings *settings, struct plan *plan,
 		    const struct discovery *view);
-	/* Comes last, if all has gone well. */
+	/* Comes next, if all has gone well. */
 	int (*finish)(struct operation_ctx *c, struct err *err);
+	/*
+	 * Comes after that, and changes nothing, so the user may end it.  Returns the exit status.
+	 */
+	int (*wait)(const struct plan *plan, const struct discovery *view, struct err *err);
 };
 
 /* The parts of a restore that a rollback shares. */

@@ -76,8 +76,8 @@ static int find_snapshot(const struct options *opts, struct plan *plan, struct f
  * Until etcd is stopped everywhere the cluster serves on, maybe for days.  To go on then is a new
  * decision, and it needs the figures of today.
  */
-static void show_what_is_lost(struct plan *plan, const struct discovery *discovery,
-			      const struct earlier_run *earlier)
+static int show_what_is_lost(struct plan *plan, struct discovery *discovery,
+			     const struct earlier_run *earlier, struct err *err)
 {
 	const struct play_ctx *ctx = &plan->ctx;
 	bool served_on = discover_newest_revision(discovery) != 0;
@@ -97,7 +97,7 @@ static void show_what_is_lost(struct plan *plan, const struct discovery *discove
 					"was written to it since the run stopped will be lost, too",
 					discovery->hosts[i].node.name,
 					(unsigned long long)discovery->hosts[i].status.revision);
-		return;
+		return 0;
 	}
 	print_notice("The run has replaced nothing yet.  Going on replaces all data of cluster "
 		     "\"%s\", %s what was written since the run stopped.",
@@ -114,6 +114,7 @@ static void show_what_is_lost(struct plan *plan, const struct discovery *discove
 	plan_show_downtime(ctx);
 	print_plan_line("instead", "to keep the data as it is: %s --undo",
 			plan_resume_command(plan));
+	return going_back_check_again(plan, discovery, err);
 }
 
 static int undo_run(struct operation_ctx *c, const struct earlier_run *earlier, struct err *err)
@@ -129,7 +130,7 @@ static int undo_run(struct operation_ctx *c, const struct earlier_run *earlier, 
 	if (earlier->committed) {
 		err_set(err, ERR_UNSAFE, "run %s is past its point of no return: %s", earlier->run,
 			earlier_run_why_committed(c->view, earlier));
-		if (plan->type.on_blank_hosts || plan->type.spares_cluster)
+		if (plan->type.on_blank_hosts || plan->type.spares_cluster || plan->ctx.survivor)
 			return err_hint(err, "finish it: kubectl etcd-backup resume %s",
 					earlier->run);
 		err_hint(err, "to go back to the old data: kubectl etcd-backup rollback %s",
@@ -174,6 +175,7 @@ static int restore_again(struct operation_ctx *c, const struct earlier_run *earl
 	again.store.from = tree_string(recovery, "from");
 	again.store.by_default = true;
 	again.plan.with_files = c->plan->ctx.new_files;
+	again.plan.keeps_running = c->plan->ctx.keeps_running;
 	again.plan.keep_alarms = c->plan->ctx.keep_alarms;
 	options_link(&again)->save.keys = c->opts->snapshot.keys; /* a pipe can be read only once */
 	again.snapshot.keys = again.save.keys;
@@ -319,7 +321,8 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 				     err->code == ERR_UNSAFE && opts->arg_count < 2;
 		return replays ? restore_again(&c, &earlier, err) : -1;
 	}
-	show_what_is_lost(&plan, &view, &earlier);
+	if (show_what_is_lost(&plan, &view, &earlier, err))
+		return -1;
 	return operation_resume(&c, &earlier, how, err);
 }
 

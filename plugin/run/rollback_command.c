@@ -161,9 +161,12 @@ static int plan_rollback(struct operation_ctx *c, struct err *err)
 	return preflight_restore(&settings, plan, c->view, &c->book, &c->checks, err);
 }
 
-const struct operation rollback_operation = { plan_rollback, .show = show_rollback,
+const struct operation rollback_operation = { plan_rollback,
+					      .show = show_rollback,
 					      .document = restore_describe,
-					      .end = after_restore_end, .finish = restore_finish };
+					      .end = after_restore_end,
+					      .finish = restore_finish,
+					      .wait = going_back_wait };
 
 static int roll_run_back(const struct options *opts, const char *run, struct err *err)
 {
@@ -204,6 +207,7 @@ const struct command rollback_command = {
 		    "  kubectl etcd-backup rollback 20261121t104107-7f3a\n",
 	.flags = { change_flags, rollback_flags, going_back_flags, ignore_flags, restoring_flags,
 		   new_base_flags, report_flags, ssh_flags, cluster_flags, s3_flags },
-	.ignorable = { "alarms", "version", "encryption", "unlisted-members" },
+	.ignorable = { "alarms", "version", "encryption", "unlisted-members", "volumes",
+		       "writers" },
 	.run = cmd_rollback,
 };

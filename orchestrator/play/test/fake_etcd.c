@@ -5,7 +5,9 @@
 #include "base/mem.h"
 #include "etcd/etcd_alarm.h"
 #include "etcd/etcd_api.h"
+#include "etcd/etcd_records.h"
 #include "fake_data.h"
+#include "fake_files.h"
 #include "fake_node.h"
 #include "kube/kube_api.h"
 #include "service/probe.h"
@@ -299,6 +301,28 @@ int etcd_delete(struct etcd_client *client, const char *key, uint64_t deadline, 
 
 	(void)key;
 	return serving(client, deadline, &data, err);
+}
+
+/* A member's database has a file beside it for the records, so that its data shows them. */
+int etcd_write(struct etcd_client *client, struct etcd_write writes[], size_t count, bool trial,
+	       struct err *err)
+{
+	struct fake_node *fake = fake_of(client->node);
+	struct fake_data data;
+
+	(void)trial;
+	for (size_t i = 0; i < count; i++) {
+		if (serving(client, deadline_in(1000), &data, err))
+			return -1;
+		if (fake->machine->api_pid)
+			snprintf(fake->machine->broken, sizeof(fake->machine->broken),
+				 "an API server ran before the records were there");
+		scoped(mem) char *path = mem_printf("%s%s/member/snap/%s", fake->root,
+						    fake->member->data_dir, writes[i].key);
+		fake_write(path, "", 0, 0600);
+		writes[i].revision = 1;
+	}
+	return 0;
 }
 
 static bool lease_held(const struct fake_world *world)

@@ -1,6 +1,7 @@
 #include "matrix_run.h"
 
 #include "etcd/etcd_alarm.h"
+#include "etcd/etcd_records.h"
 #include "fake_data.h"
 #include "run/run.h"
 #include "steps/catch_up.h"
@@ -51,8 +52,21 @@ void matrix_book_as(struct arena *arena, const char *name, bool down, struct pla
 			book->steps[i].timeout_ms = SHORT_MS;
 }
 
+static int choose_records(void *arg, struct err *err)
+{
+	static struct etcd_write records[] = { { .key = "pod" }, { .key = "node" } };
+	struct play_ctx *ctx = arg;
+
+	(void)err;
+	ctx->records = records;
+	ctx->record_count = 2;
+	return 0;
+}
+
 static void reset_play_nodes(struct fake_world *world)
 {
+	world->ctx.choose_records = choose_records;
+	world->ctx.plan = &world->ctx;
 	for (size_t i = 0; i < world->count; i++) {
 		catch_up_release(&world->play_nodes[i]);
 		world->play_nodes[i] = fake_play_node(world, i);
@@ -107,6 +121,7 @@ void matrix_context(struct fake_world *world, const struct playbook *book)
 		ctx->snapshot_revision = 7;
 		ctx->bump_revision = drill ? 0 : 1000;
 		ctx->snapshot_in_use = 10;
+		ctx->keeps_running = text_among(book->name, " restore rollback ");
 		ctx->snapshot_alarms = world->alarm ? ETCD_ALARM_NOSPACE : 0;
 		ctx->drill = drill ? drill_of(book) : NULL;
 		ctx->rebuild = world->rebuild;

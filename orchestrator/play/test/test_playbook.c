@@ -27,7 +27,7 @@ static void test_restore(void)
 	CHECK_INT(strlen(book.sha256), 64);
 	CHECK_STR(book.steps[0].type->name, "check-nodes");
 	CHECK(book.commit > 0 && book.commit < book.count);
-	CHECK_STR(book.steps[book.commit - 1].type->name, "wait-etcd");
+	CHECK_STR(book.steps[book.commit - 2].type->name, "wait-etcd");
 	CHECK_HAS(book.commit_text, "a failed step is retried");
 	CHECK_STR(book.steps[book.count - 1].type->name, "unlock-nodes");
 	for (size_t i = 0; i < book.count; i++) {

@@ -94,29 +94,8 @@ static const char *plan_says(void)
 	return take_end(stderr);
 }
 
-/* Who was asked which nodes there are, and what came of it. */
-static void test_not_asked(void)
-{
-	struct host *first = &made.discovery.hosts[0];
-
-	run_open(MADE_DONE);
-	after_restore_ask(&made.plan, &made.discovery);
-	CHECK_HAS(plan_says(), "no member answers");
-	first->refused_by_auth = true;
-	after_restore_ask(&made.plan, &made.discovery);
-	CHECK_HAS(plan_says(), "auth refuses");
-	first->refused_by_auth = false;
-	first->answers = true; /* and then it cannot be asked */
-	made.discovery.cluster.members[0].client_url = "https://127.0.0.1:1";
-	after_restore_ask(&made.plan, &made.discovery);
-	CHECK_HAS(plan_says(), "no member lists...--trusted-ca-file");
-	CHECK(!made.plan.after.nodes_known);
-	run_close();
-}
-
 /*
- * Rights that the snapshot lacks matter where the cluster has them now; who is not asked may have
- * them.
+ * Rights that the snapshot lacks matter where the cluster has them now.
  */
 static void test_rights(void)
 {
@@ -125,8 +104,6 @@ static void test_rights(void)
 
 	run_open(MADE_DONE);
 	name_set_add(&after->carried.bindings, made.plan.arena, admins, sizeof(admins) - 1);
-	CHECK_HAS(plan_says(), "kubeadm:apiserver-kubelet-client...: if ");
-	after->bindings_known = true;
 	CHECK(!strstr(plan_says(), "kubeadm:") && !strstr(end_says(), "kubeadm:"));
 	name_set_add(&after->bindings, made.plan.arena, admins, sizeof(admins) - 1);
 	name_set_add(&after->bindings, made.plan.arena, kubelets, sizeof(kubelets) - 1);
@@ -134,18 +111,6 @@ static void test_rights(void)
 	const char *said = end_says();
 	CHECK_HAS(said, "kubectl create clusterrolebinding kubeadm:apiserver-kubelet-client ");
 	CHECK(!strstr(said, "kubeadm:cluster-admins"));
-	run_close();
-}
-
-/* Without a member that answers, the plan does not pretend that no volume has changed. */
-static void test_volumes_unknown(void)
-{
-	run_open(MADE_DONE);
-	CHECK(!strstr(plan_says(), "volumes"));
-	name_set_add(&made.plan.after.carried.volumes, made.plan.arena, "pv-1", 4);
-	after_restore_ask(&made.plan, &made.discovery);
-	CHECK_HAS(plan_says(), "volumes...cannot check");
-	CHECK(!strstr(plan_says(), "pv-1"));
 	run_close();
 }
 
@@ -207,6 +172,5 @@ static void test_joined_node(void)
 	CHECK(!tree_at(after_restore_joined_node("new", NULL, arena), "metadata", "labels", NULL));
 }
 
-TESTS(TEST(test_joined_names), TEST(test_joined_node), TEST(test_not_asked), TEST(test_rights),
-      TEST(test_downgrade), TEST(test_nothing_refused), TEST(test_hash_refused), TEST(test_unseen),
-      TEST(test_volumes_unknown))
+TESTS(TEST(test_joined_names), TEST(test_joined_node), TEST(test_rights), TEST(test_downgrade),
+      TEST(test_nothing_refused), TEST(test_hash_refused), TEST(test_unseen))

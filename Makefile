@@ -417,6 +417,7 @@ bench: deps all
 	e2e/bench/memory $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/archive $(BUILD)/kubectl-etcd_backup
 	e2e/bench/archive-size $(BUILD)/kubectl-etcd_backup $(ETCD)
+	e2e/bench/plan $(BUILD)/kubectl-etcd_backup $(ETCD) f763618d
 	e2e/bench/pitr $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/history $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/inspect $(BUILD)/kubectl-etcd_backup $(ETCD) $(RELEASED)

@@ -7,7 +7,10 @@ load lib/cluster
 load lib/failures
 
 setup() {
-	[[ $BATS_TEST_DESCRIPTION != five* ]] || export CONTROL_PLANES=5
+	if [[ $BATS_TEST_DESCRIPTION = five* ]]; then
+		export CONTROL_PLANES=5
+		defer kind/down
+	fi
 	need_cluster
 	defer drop_broken_cluster
 	defer delete configmap/writes
@@ -86,7 +89,6 @@ kill_at() {
 
 @test "five members: two survive, two are damaged, and one is gone" {
 	local gone=$CLUSTER-control-plane5
-	defer kind/down
 	damage_wal "$FIRST_NODE" "$SECOND_NODE"
 	docker kill "$gone"
 	NODES=${NODES%,*}

@@ -154,10 +154,10 @@ static void show_quorum(struct operation_ctx *c)
 		print_plan_line("then",
 				"new members on %s copy its data in turn, while the API works",
 				list_others(c->plan));
-	if (c->plan->left_out.count)
+	if (c->plan->left_out.count > 1)
 		print_plan_line("WARNING",
-				"erase etcd's data on the members of --without before they start "
-				"again: together they may serve as a second cluster");
+				"if the nodes of --without return, switch on and repair one at a "
+				"time: together they may serve as a second cluster");
 	print_plan_line("old data", "is kept in %s", survivor->data_dir);
 	print_plan_line("on failure", "if etcd does not start on %s, that node is put back",
 			survivor->node);

@@ -20,10 +20,10 @@ setup() {
 results() {
 	plugin save "$WORK/$1.db" --nodes "$1" -o json | jq '.snapshot.revision'
 	plugin status --nodes "$1" -o json | jq -c '.id, ([.findings[].problem] | sort)'
-	plugin diff "$WORK/s.db" --live --names --nodes "$1" | grep -o 'worker-.'
+	plugin diff "$WORK/s.db" --live --names --nodes "$1" | grep -o 'worker-.' | uniq
 	plugin history --all --nodes "$1" -o json | jq -c '[.items[].name]'
 	plugin restore "$WORK/s.db" --dry-run=server --ignore-check unlisted-members --nodes "$1" 2>&1 |
-		grep -E '^error|^ +now|worker'
+		grep -E '^error|^ +(now|kubelets)'
 	plugin repair node cp-1 --dry-run=server --nodes "$1" -o json | jq -c '[.peers[].name] | sort'
 }
 

@@ -386,6 +386,6 @@ int going_back_wait(const struct plan *plan, const struct discovery *view, struc
 	else if (!wait_settled(kube, settle, plan->arena, err))
 		return 0;
 	err_in(err, "the data is restored");
-	err_hint(err, "see what the pods wait for: kubectl get pods --all-namespaces -o wide");
+	err_hint(err, "see what the pods wait for: kubectl get pods -A -o wide");
 	return err_status(ERR_ALARM);
 }

@@ -187,7 +187,8 @@ static size_t find_cases(struct stage *stage)
 			if (refused ? slot == SLOT_MARK || (slot >= SLOT_UNDO && slot < SLOT_TAKE)
 				    : slot != SLOT_MARK && slot != SLOT_TAKE)
 				add_cases(stage, &watch, slot, node, &trigger);
-	return count_without(stage);
+	/* A rollback has no work for some steps of restore.yaml, whose own matrices cover them. */
+	return plays(stage, "rollback") ? 0 : count_without(stage);
 }
 
 /* --- the stage */

@@ -52,7 +52,7 @@ static void test_words(void)
 		{ "x restore f --identity ", "", "latest", ":0\n" },
 		{ "x restore f --as ", "", "latest", ":4\n" },
 		{ "x playbook ", "show\n", "NAME", ":4\n" },
-		{ "x playbook show ", "rollback\n", "show", ":4\n" },
+		{ "x playbook show ", "restore\n", "show", ":4\n" },
 		{ "x completion ", "fish\n", "[", ":4\n" },
 		{ "x nothing ", "", "restore", ":4\n" },
 	};

@@ -202,7 +202,7 @@ static void test_who_can_go_on_alone(void)
 	CHECK_HAS(first_finding(), "would also reach an old member");
 	d.cluster.members[1].wal_dir = "/wal";
 	CHECK_HAS(first_finding(), "a member with a --wal-dir");
-	d.hosts[0].status.error_flags = ETCD_NO_SPACE;
+	d.hosts[0].history.has_alarm = true;
 	CHECK_HAS(first_finding(), "has an alarm");
 }
 

@@ -316,6 +316,11 @@ static void test_auth(void)
 	world.ctx.snapshot_has_auth = true;
 	works("wait-etcd");
 	CHECK(world.play_nodes[0].hash_refused);
+	/* Some versions do not even tell their status. */
+	struct err err;
+	world.nodes[0].no_status = true;
+	CHECK_INT(call_step("wait-etcd", &err), -1);
+	CHECK_HAS(err.hint, "the CN of etcd's --cert-file on cp-1");
 	fake_world_close(&world);
 
 	/* some versions do not hash at the compacted revision itself */

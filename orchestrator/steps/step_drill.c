@@ -148,10 +148,9 @@ static int start_etcd(struct node *node, const struct play_ctx *ctx, uint64_t de
 {
 	struct play_node *self = play_node(ctx, node);
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(mem) char *data = path_beside(ctx->run, self->member->data_dir, "restoring", NULL);
-	scoped(mem) char *wal = self->member->wal_dir ? path_beside(ctx->run, self->member->wal_dir,
-								    "restoring", NULL)
-						      : NULL;
+	scoped(mem) char *data = path_new_data(ctx, self->member->data_dir, NULL);
+	scoped(mem) char *wal =
+		self->member->wal_dir ? path_new_data(ctx, self->member->wal_dir, NULL) : NULL;
 	const struct etcd_scratch scratch = { ctx->initial_cluster, ctx->token, ctx->db_size };
 	const char *flags[ETCD_FLAGS_MAX];
 	struct member staged = *self->member;

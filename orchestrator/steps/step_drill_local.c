@@ -12,7 +12,7 @@ static int build_member(struct node *node, const struct play_ctx *ctx, uint64_t 
 {
 	const struct member *member = play_node(ctx, node)->member;
 	struct scratch *s = drill_scratch(node, ctx);
-	scoped(mem) char *data = path_beside(ctx->run, member->name, "restoring", NULL);
+	scoped(mem) char *data = path_new_data(ctx, member->name, NULL);
 	/* after a restore the first WAL file always has sequence number 0 and index 0 */
 	scoped(mem) char *wal = mem_printf("%s/member/wal/%016x-%016x.wal", data, 0, 0);
 	scoped(fd) int snapshot = open(ctx->snapshot_path, O_RDONLY | O_CLOEXEC);

@@ -184,8 +184,8 @@ int step_drop_member(struct node *node, const struct play_ctx *ctx, uint64_t dea
 {
 	const struct member *member = play_node(ctx, node)->member;
 	const char *wal = member->wal_dir ? member->wal_dir : member->data_dir;
-	scoped(mem) char *staged = path_beside(ctx->run, member->data_dir, "restoring", NULL);
-	scoped(mem) char *wal_staged = path_beside(ctx->run, wal, "restoring", NULL);
+	scoped(mem) char *staged = path_new_data(ctx, member->data_dir, NULL);
+	scoped(mem) char *wal_staged = path_new_data(ctx, wal, NULL);
 	scoped(mem) char *built = path_run(ctx, MARK_BUILT);
 
 	if (kill_tools(node, staged, deadline, err))
@@ -199,12 +199,11 @@ int step_build_member(struct node *node, const struct play_ctx *ctx, uint64_t de
 		      struct err *err)
 {
 	const struct member *member = play_node(ctx, node)->member;
-	scoped(mem) char *staged = path_beside(ctx->run, member->data_dir, "restoring", NULL);
-	scoped(mem) char *inner = path_beside(ctx->run, member->data_dir, "restoring", "member");
-	scoped(mem) char *inner_wal =
-		path_beside(ctx->run, member->data_dir, "restoring", "member/wal");
+	scoped(mem) char *staged = path_new_data(ctx, member->data_dir, NULL);
+	scoped(mem) char *inner = path_new_data(ctx, member->data_dir, "member");
+	scoped(mem) char *inner_wal = path_new_data(ctx, member->data_dir, "member/wal");
 	scoped(mem) char *wal_staged =
-		member->wal_dir ? path_beside(ctx->run, member->wal_dir, "restoring", NULL) : NULL;
+		member->wal_dir ? path_new_data(ctx, member->wal_dir, NULL) : NULL;
 	const char *wal = wal_staged ? wal_staged : inner_wal;
 	bool built;
 
@@ -232,8 +231,8 @@ int step_stage_empty(struct node *node, const struct play_ctx *ctx, uint64_t dea
 {
 	const struct play_node *self = play_node(ctx, node);
 	const char *data_dir = self->member->data_dir;
-	scoped(mem) char *staged = path_beside(ctx->run, data_dir, "restoring", NULL);
-	scoped(mem) char *inner = path_beside(ctx->run, data_dir, "restoring", "member");
+	scoped(mem) char *staged = path_new_data(ctx, data_dir, NULL);
+	scoped(mem) char *inner = path_new_data(ctx, data_dir, "member");
 	bool done;
 
 	if (swap_data_is_done(node, ctx, deadline, &done, err))

@@ -68,18 +68,17 @@ extern const struct safety_check safety_checks[]; /* ends with a NULL name */
 #define OPTION(name) offsetof(struct options, name)
 
 /* Each ends with a NULL name. */
-extern const struct flag global_flags[];   /* every command takes them */
-extern const struct flag cluster_flags[];  /* find the cluster and its nodes */
-extern const struct flag profile_flags[];  /* choose the profile, without cluster_flags */
-extern const struct flag ssh_flags[];      /* log in to nodes, or to an SFTP server */
-extern const struct flag direct_flags[];   /* reach etcd with --direct */
-extern const struct flag output_flags[];   /* print a table or a document */
-extern const struct flag document_flags[]; /* print a document, but no table or names */
-extern const struct flag run_name_flags[]; /* print the name of a run */
-extern const struct flag change_flags[];   /* change the cluster's nodes */
-/* put a snapshot back on the nodes */
+extern const struct flag global_flags[];     /* every command takes them */
+extern const struct flag cluster_flags[];    /* find the cluster and its nodes */
+extern const struct flag profile_flags[];    /* choose the profile, without cluster_flags */
+extern const struct flag ssh_flags[];        /* log in to nodes, or to an SFTP server */
+extern const struct flag direct_flags[];     /* reach etcd with --direct */
+extern const struct flag output_flags[];     /* print a table or a document */
+extern const struct flag document_flags[];   /* print a document, but no table or names */
+extern const struct flag run_name_flags[];   /* print the name of a run */
+extern const struct flag change_flags[];     /* change the cluster's nodes */
 extern const struct flag going_back_flags[]; /* take a cluster back in time */
-extern const struct flag restoring_flags[];
+extern const struct flag restoring_flags[];  /* put a snapshot back on the nodes */
 extern const struct flag report_flags[];     /* write a report of the run */
 extern const struct flag trial_flags[];      /* start a snapshot as a cluster of its own */
 extern const struct flag ignore_flags[];     /* ignore the checks of command.ignorable */

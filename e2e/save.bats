@@ -39,9 +39,19 @@ decrypted() { age -d -i "$SHARED/key" "$SHARED/store/$(metadata "$1.name")" | zs
 		"$(on "$FIRST_NODE" "cat $pki/sa.pub" | sha256)"
 	assert_equal "$(metadata .cluster.fingerprints.clusterCA)" \
 		"$(on "$FIRST_NODE" "openssl x509 -in $pki/ca.crt -outform DER" | sha256)"
-	assert_equal "$(metadata '.cluster.members[0].imageID')" \
-		"$(k -n kube-system get pod "etcd-$(metadata '.cluster.members[0].node')" \
-			-o 'jsonpath={.status.containerStatuses[0].imageID}')"
+}
+
+# A mirror pod has no status for up to a minute after its etcd was restarted.
+saves_image_id() {
+	local file=$WORK/$SRANDOM.db node id
+	plugin save "$file" || return
+	read -r node id < <(jq -r '.cluster.members[0] | "\(.node) \(.imageID)"' "$file.json")
+	[[ $(k -n kube-system get pod "etcd-$node" \
+		-o 'jsonpath={.status.containerStatuses[0].imageID}') = "$id" ]]
+}
+
+@test "the metadata has the id of etcd's image, as the API shows it" {
+	wait_for 180 "the id in the metadata" saves_image_id
 }
 
 @test "the metadata fits its schema" {

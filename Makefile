@@ -53,7 +53,7 @@ LDHARD   := -pie -Wl,-z,relro,-z,now
 LIB_SRC    := $(shell find orchestrator -name "*.c" -not -path "*/test/*" -not -path "*/fuzz/*" | sort)
 PLUGIN_SRC := $(shell find plugin -name "*.c" -not -path "*/test/*" -not -path "*/fuzz/*" | sort)
 TEST_SRC   := $(wildcard orchestrator/*/test/test_*.c plugin/*/test/test_*.c)
-E2E_SRC    := $(wildcard $(patsubst %,e2e/programs/%/*.c,sshd s3 azure age report kubeconfig archive))
+E2E_SRC    := $(wildcard $(patsubst %,e2e/programs/%/*.c,sshd s3 azure age report kubeconfig archive salvage))
 PLAY_TESTS := $(wildcard orchestrator/play/test/test_*.c orchestrator/steps/test/test_*.c)
 FAKES      := $(filter-out $(PLAY_TESTS),$(wildcard orchestrator/play/test/*.c))
 FAKE_TIME  := $(foreach f,now_ms deadline_in deadline_sooner ms_until now_unix probe_pause fleet_each fleet_run \
@@ -418,6 +418,7 @@ bench: deps all
 	e2e/bench/archive $(BUILD)/kubectl-etcd_backup
 	e2e/bench/archive-size $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/plan $(BUILD)/kubectl-etcd_backup $(ETCD) f763618d
+	e2e/bench/salvage $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/pitr $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/history $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/inspect $(BUILD)/kubectl-etcd_backup $(ETCD) $(RELEASED)

@@ -50,15 +50,16 @@ enum err_cause {
 	CAUSE_UNREACHABLE,
 	/* A connection broke or stalled, or a name server or proxy failed.  The host may be on. */
 	CAUSE_NO_ANSWER,
-	CAUSE_DENIED,     /* we lack the permission */
-	CAUSE_MISSING,    /* what was asked for does not exist */
-	CAUSE_BLANK,      /* a host has neither etcd nor any sign of a control plane */
-	CAUSE_NO_SPACE,   /* a disk is too full */
-	CAUSE_COMPACTED,  /* etcd no longer has that revision */
-	CAUSE_BEHIND,     /* the cache of the API server has not reached that revision */
-	CAUSE_UNREADABLE, /* the API server cannot decrypt or decode what is stored */
-	CAUSE_CONVERSION, /* the API server needs a conversion webhook, and that failed */
-	CAUSE_OUTDATED,   /* the cluster has changed since the plan was made */
+	CAUSE_DENIED,      /* we lack the permission */
+	CAUSE_MISSING,     /* what was asked for does not exist */
+	CAUSE_BLANK,       /* a host has neither etcd nor any sign of a control plane */
+	CAUSE_NO_DATA_DIR, /* etcd's manifest is missing, or its --data-dir is on no hostPath */
+	CAUSE_NO_SPACE,    /* a disk is too full */
+	CAUSE_COMPACTED,   /* etcd no longer has that revision */
+	CAUSE_BEHIND,      /* the cache of the API server has not reached that revision */
+	CAUSE_UNREADABLE,  /* the API server cannot decrypt or decode what is stored */
+	CAUSE_CONVERSION,  /* the API server needs a conversion webhook, and that failed */
+	CAUSE_OUTDATED,    /* the cluster has changed since the plan was made */
 };
 
 struct err {

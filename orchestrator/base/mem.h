@@ -14,6 +14,9 @@
 /* scoped(buf) struct buf out = BUF_INIT(4096);  calls buf_scoped(&out) when the block ends. */
 #define scoped(T) __attribute__((cleanup(T##_scoped)))
 
+/* The number of elements of an array. */
+#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
+
 void fd_scoped(int *fd); /* closes *fd unless it is negative; preserves errno */
 void mem_scoped(char **string);
 

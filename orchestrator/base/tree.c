@@ -1,6 +1,7 @@
 #include "base/tree.h"
 
 #include "base/clock.h"
+#include "base/text.h"
 
 #include <stdarg.h>
 
@@ -203,4 +204,13 @@ void tree_set_signed(struct arena *arena, struct tree *map, const char *key, int
 void tree_set_bool(struct arena *arena, struct tree *map, const char *key, bool value)
 {
 	tree_set(arena, map, key, new_scalar(arena, TREE_BOOL, value ? "true" : "false"));
+}
+
+const struct tree *tree_find(const struct tree *list, const char *key, const char *text)
+{
+	const struct tree *at = list ? list->first : NULL;
+
+	while (at && !text_same(key ? tree_string(at, key) : tree_text(at), text))
+		at = at->next;
+	return at;
 }

@@ -48,6 +48,9 @@ uint64_t tree_number(const struct tree *map, const char *key);
 /* Whether the key exists and its value is true. */
 bool tree_is_true(const struct tree *map, const char *key);
 
+/* The first map in a list (may be NULL) whose `key` has that text; with key NULL, such a text. */
+const struct tree *tree_find(const struct tree *list, const char *key, const char *text);
+
 size_t tree_count(const struct tree *list_or_map);
 
 /* Whether both have the same value, or are both NULL.  The order of a map's keys does not count. */
@@ -79,5 +82,7 @@ void tree_set_shared(struct arena *arena, struct tree *map, const char *key,
 /* A new map that shares all entries of `map` (may be NULL) but those among `keys`: " uid name ". */
 struct tree *tree_without(struct arena *arena, const struct tree *map, const char *keys);
 void tree_add(struct tree *list, struct tree *value);
+#define tree_addf(arena, list, ...) \
+	tree_add(list, tree_new_string(arena, arena_printf(arena, __VA_ARGS__)))
 struct tree *tree_new_string(struct arena *arena, const char *text);
 struct tree *tree_new_number(struct arena *arena, uint64_t value);

@@ -1,6 +1,7 @@
 #include "db/bolt_info.h"
 
 #include "base/mem.h"
+#include "db/etcd_db_meta.h"
 #include "db/etcd_keys.h"
 
 enum { DEPTH_MAX = 32 };
@@ -125,6 +126,24 @@ static int find_alarm(const struct source *from, bool *has_alarm, struct err *er
 	return 0;
 }
 
+/* They fit on one page, which find_in_bucket() fetches.  A part of the list would mislead. */
+static void read_members(const struct source *from, struct bolt_info *out)
+{
+	scoped(buf) struct buf text = BUF_INIT(sizeof(out->members) - 1);
+	struct etcd_db_info info = { .members_all = 0 };
+	struct bolt_element last;
+
+	if (find_in_bucket(from, "members", NULL, &last, &(bool){ false }, NO_ERR) ||
+	    etcd_db_read_members(&from->map, &info, NO_ERR))
+		return;
+	for (const struct etcd_member *m = info.members.list;
+	     m < info.members.list + info.members.count; m++)
+		if (*m->name && buf_addf(&text, "%s%s=%.*s", text.len ? "," : "", m->name,
+					 (int)strcspn(m->peer_urls, ","), m->peer_urls))
+			return;
+	memcpy(out->members, buf_str(&text), text.len + 1);
+}
+
 static int read_info(const struct source *from, struct bolt_info *out, struct err *err)
 {
 	struct bolt_info info = { .db_size = from->map.size };
@@ -132,6 +151,8 @@ static int read_info(const struct source *from, struct bolt_info *out, struct er
 	struct bolt_element version;
 	bool found;
 
+	read_members(from, &info);
+	memcpy(out->members, info.members, sizeof(info.members)); /* also if the keys are damaged */
 	if (read_revision(from, NULL, &last, err) ||
 	    read_revision(from, "finishedCompactRev", &info.compact_revision, err) ||
 	    read_revision(from, "scheduledCompactRev", &scheduled, err) ||

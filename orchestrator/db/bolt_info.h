@@ -16,6 +16,7 @@ struct bolt_info {
 	uint64_t consistent_index, term; /* of the last entry that was applied; 0: missing */
 	uint64_t db_size;                /* bytes; the file may be longer */
 	bool has_alarm;
+	char members[2048];       /* that have started, as in --initial-cluster; "": not known */
 	char storage_version[32]; /* etcd 3.6 and later; "" before */
 };
 

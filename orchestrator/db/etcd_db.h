@@ -12,6 +12,9 @@
 #include "db/object_name.h"
 #include "etcd/etcd_api.h"
 
+/* Our own key in the bucket "meta", which etcd keeps and ignores. */
+#define ETCD_DB_SALVAGED "salvagedAt"
+
 struct etcd_db_info {
 	struct bolt_check check;
 	uint64_t page_size;
@@ -26,6 +29,7 @@ struct etcd_db_info {
 	uint64_t consistent_index; /* 0: missing */
 	uint64_t term;             /* 0: missing */
 	bool auth;                 /* authentication is enabled */
+	char salvaged_at[21];      /* when a salvage that may be incomplete made the data; or "" */
 	size_t alarms;
 	unsigned alarm_kinds;        /* ETCD_ALARM_ flags of etcd_alarm.h */
 	char alarm_names[256];       /* "NOSPACE on 1a2b; ..." */

@@ -46,6 +46,8 @@ int etcd_db_add_meta(struct etcd_db_info *info, const struct bolt_entry *entry, 
 		return read_number(entry, &info->term, err);
 	if (bolt_is(entry->key, "finishedCompactRev") || bolt_is(entry->key, "scheduledCompactRev"))
 		return read_compacted(entry, &info->compact_revision, err);
+	if (bolt_is(entry->key, ETCD_DB_SALVAGED) && entry->value.len < sizeof(info->salvaged_at))
+		memcpy(info->salvaged_at, entry->value.data, entry->value.len);
 	if (!bolt_is(entry->key, "storageVersion"))
 		return 0;
 	if (entry->value.len >= sizeof(info->storage_version))

@@ -277,15 +277,20 @@ struct bolt_slice stored_object_with(struct arena *arena, struct bolt_slice valu
 {
 	scoped(buf) struct buf out = BUF_SECRET(2 * (value.len + bytes.len) + 64);
 	const struct stored_shape *shape = stored_object_open(value, NULL).shape;
-	const struct bolt_slice old = stored_field_at(value, path).bytes;
+	struct bolt_slice old = stored_field_at(value, path).bytes;
 
-	if (shape ? !has_path(shape, path) || !*shape->name : !old.len)
+	if (shape ? !has_path(shape, path) || !envelope_part(value, 2).len : !old.len)
 		return value;
 	if (shape) {
 		buf_add(&out, "k8s", 4);
 		copy_with((struct bolt_slice){ value.data + 4, value.len - 4 }, 2, shape, path,
 			  bytes, &out);
 	} else {
+		if (!bytes.data && old.data[-1] == '[') /* the whole list */
+			old = take_json(&(struct bolt_slice){
+				old.data - 2, (size_t)(value.data + value.len - old.data) + 2 });
+		if (!old.len)
+			return value;
 		const size_t before = (size_t)(old.data - value.data);
 		bytes = bytes.data ? bytes : bolt_text("null");
 		buf_add(&out, value.data, before);

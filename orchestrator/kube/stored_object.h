@@ -89,8 +89,8 @@ uint64_t stored_field_number(struct stored_field field);
 
 /*
  * A copy in the arena whose field at `path` has other bytes: a text that needs no escapes, or a
- * message in the value's own format.  Without bytes (all 0) a number is removed.  A value that
- * lacks the field, or cannot be read, stays as it is.
+ * message in the value's own format.  Without bytes (all 0) a number or a list is removed.  A value
+ * that lacks the field, or cannot be read, stays as it is.
  */
 struct bolt_slice stored_object_with(struct arena *arena, struct bolt_slice value, const char *path,
 				     struct bolt_slice bytes);

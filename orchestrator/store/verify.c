@@ -135,6 +135,8 @@ void verify_add_db(struct verification *v, const struct snapshot *s,
 	/* Not compared: just after it starts, a member reports another version than its file. */
 	verify_add(v, true, "storage version", "%s",
 		   *info->storage_version ? info->storage_version : "before 3.6");
+	if (*info->salvaged_at)
+		verify_add(v, true, "salvaged", "at %s, so it may lack objects", info->salvaged_at);
 }
 
 int verify_verdict(const struct verification *v, struct err *err)

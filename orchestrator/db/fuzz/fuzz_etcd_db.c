@@ -1,12 +1,13 @@
 /*
  * fuzz_etcd_db: reads a whole database (bolt_check, etcd_db, object_counts, side_effects) and
- * writes a trimmed copy (db_trim, bolt_write).  The input changes bytes of a good database, or is
+ * writes a trimmed and a salvaged copy.  The input changes bytes of a good database, or is
  * its pages.  The checksums of the metas are always set right.
  */
 #include "db/db_trim.h"
 #include "db/test/make_db.h"
 #include "kube/object_counts.h"
 #include "kube/side_effects.h"
+#include "salvage/salvage.h"
 
 enum { PAGE = 1024, CHANGE = 3 };
 
@@ -93,6 +94,26 @@ static void write_trimmed(struct etcd_db *db, const struct etcd_db_info *info)
 		abort();
 }
 
+/* Whatever it is given, a salvage writes a sound tree or nothing. */
+static void salvage_all(const struct bolt_file *file)
+{
+	const struct bolt_slice files[] = { { file->data, file->size - PAGE / 2 },
+					    { file->data, file->size } };
+	scoped(salvage) struct salvage s = salvage_new();
+	scoped(fd) int fd = memfd_create("salvaged", MFD_CLOEXEC);
+	scoped(bolt_map) struct bolt_map map = { 0 };
+	struct err err = ERR_INIT;
+
+	salvage_read_files(&s, files, 1, 2);
+	salvage_judge(&s);
+	salvage_protect(&s);
+	if (salvage_write(&s, fd, &err)
+		    ? err.code != ERR_CORRUPT
+		    : bolt_map_open(fd, (uint64_t)lseek(fd, 0, SEEK_END), &map, &err) ||
+			      bolt_check(&map, NULL, &(struct bolt_check){ 0 }, &err))
+		abort();
+}
+
 static void read_all(const struct bolt_file *file)
 {
 	scoped(bolt_map) struct bolt_map map = { 0 };
@@ -142,6 +163,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	fix_meta(file.data);
 	fix_meta(file.data + PAGE);
 	read_all(&file);
+	salvage_all(&file);
 	free(file.data);
 	return 0;
 }

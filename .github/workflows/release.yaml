@@ -28,6 +28,8 @@ jobs:
         with:
           persist-credentials: false
       - run: make packages test-release
+        env:
+          REGISTRY: ${{ vars.REGISTRY }}
       - uses: actions/upload-artifact@v6
         with:
           name: release

@@ -36,6 +36,13 @@ static int look_at(struct database_file *file, bool needs_kubeadm, struct err *e
 			  : 0;
 }
 
+int database_files_check(struct node *node, const char *data_dir, struct err *err)
+{
+	scoped(mem) char *path = path_database(data_dir);
+
+	return look_at(&(struct database_file){ .node = node, .path = path }, true, err);
+}
+
 void database_files_applied(struct node *node, const char *data_dir, uint64_t *index,
 			    uint64_t *term)
 {
@@ -184,6 +191,21 @@ static int check_database(const struct discovery *d, size_t member, uint64_t siz
 	return -1;
 }
 
+static void note_database(struct host *host, const struct err *why)
+{
+	note_data(host, why);
+	if (why->code == ERR_CORRUPT)
+		host->database_fault = arena_strdup(host->arena, why->text);
+}
+
+static bool has_data(const struct discovery *d)
+{
+	for (const struct host *h = d->hosts; h < d->hosts + d->cluster.count; h++)
+		if ((h->answers && !h->emptied) || h->data_is_sound || h->has_database)
+			return true;
+	return false;
+}
+
 void cluster_examine_silent(struct discovery *d, uint64_t size_max)
 {
 	fleet_run(d->fleet, examine_wal, &(struct examination){ d, discover_key_prefix(d) }, NULL,
@@ -191,11 +213,14 @@ void cluster_examine_silent(struct discovery *d, uint64_t size_max)
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		struct host *host = &d->hosts[i];
 		struct err why = ERR_INIT;
+		if ((host->data_fault || member_state(host) == MEMBER_DAMAGED) && !has_data(d) &&
+		    !(host->has_database = !check_database(d, i, size_max, &why)))
+			note_database(host, &why);
 		if (member_state(host) != MEMBER_STOPPED || host->unfinished_run ||
 		    host->data_is_sound)
 			continue;
 		if (check_database(d, i, size_max, &why))
-			note_data(host, &why);
+			note_database(host, &why);
 		host->data_is_sound = !host->data_detail;
 	}
 }
@@ -214,11 +239,12 @@ static int find_files(struct node *node, void *arg, struct err *err)
 	scoped(buf) struct buf list = BUF_INIT(LIST_MAX);
 	size_t count = 0;
 
-	if (!found->read)
+	if (!found->read && found->read_error.cause != CAUSE_NO_DATA_DIR)
 		return 0;
-	if (node_run(node, argv(SH(databases), m->data_dir), deadline_in(LOOK_MS), &list, err))
+	if (node_run(node, argv(SH(databases), found->read ? m->data_dir : DEFAULT_DATA_DIR),
+		     deadline_in(LOOK_MS), &list, err))
 		return -1;
-	scoped(mem) char *live = path_database(m->data_dir);
+	scoped(mem) char *live = found->read ? path_database(m->data_dir) : NULL;
 	for (const char *at = buf_str(&list), *end; (end = strchr(at, '\n')) && count < FILES_MAX;
 	     at = end + 1) {
 		struct database_file file = { .node = node,
@@ -231,7 +257,7 @@ static int find_files(struct node *node, void *arg, struct err *err)
 					(survey->empty_will_do && found->answers);
 		if (!path_is_plain(file.path) || (skips_live && text_same(file.path, live)))
 			continue;
-		if (look_at(&file, m->by_kubeadm && !survey->empty_will_do, &why))
+		if (look_at(&file, (m->by_kubeadm || !found->read) && !survey->empty_will_do, &why))
 			log_at(1, "%s: %s: %s", node->name, file.path, why.text);
 		else
 			files[count++] = file;
@@ -255,19 +281,26 @@ uint64_t database_files_highest_revision(const struct discovery *d)
 }
 
 void database_files_find_aside(const struct discovery *d,
-			       struct database_file out[CLUSTER_MEMBERS_MAX],
+			       struct aside_files out[CLUSTER_MEMBERS_MAX],
 			       struct err errs[CLUSTER_MEMBERS_MAX])
 {
 	struct survey survey = { .d = d };
 
 	fleet_each(d->fleet, find_files, &survey, NULL, errs, NULL, NULL);
 	for (size_t i = 0; i < d->cluster.count; i++) {
-		out[i] = (struct database_file){ .path = NULL };
+		scoped(mem) char *live =
+			d->hosts[i].read ? path_database(d->cluster.members[i].data_dir) : NULL;
+		out[i] = (struct aside_files){ .all = tree_list(d->arena) };
 		for (const struct database_file *f = survey.files[i];
 		     f < survey.files[i] + FILES_MAX && f->path; f++) {
-			scoped(mem) char *live = path_database(d->cluster.members[i].data_dir);
-			if (!text_same(f->path, live) && f->written_at > out[i].written_at)
-				out[i] = *f;
+			if (text_same(f->path, live))
+				continue;
+			const char *line = arena_printf(
+				d->arena, "%s has revision %llu, written at %s", f->path,
+				(unsigned long long)f->revision, TIME_TEXT(f->written_at));
+			tree_add(out[i].all, tree_new_string(d->arena, line));
+			if (f->revision > out[i].newest.revision)
+				out[i].newest = *f;
 		}
 	}
 }

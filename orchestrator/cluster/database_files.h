@@ -23,13 +23,19 @@ void database_files_distrust(struct discovery *d, size_t host);
  */
 void cluster_examine_silent(struct discovery *d, uint64_t size_max);
 
-/*
- * By host: the newest database with a cluster's data that the member does not use (path NULL: none
- * was found), and the error of the search.  The paths are in the hosts' arenas.
- */
+/* The databases with a cluster's data on one host that its member does not use. */
+struct aside_files {
+	struct database_file newest; /* by revision, as a restore makes a new file of old data */
+	struct tree *all;            /* a list with a sentence on each */
+};
+
+/* Finds them by host, with the error of each search.  The texts live as long as `d`. */
 void database_files_find_aside(const struct discovery *d,
-			       struct database_file out[CLUSTER_MEMBERS_MAX],
+			       struct aside_files out[CLUSTER_MEMBERS_MAX],
 			       struct err errs[CLUSTER_MEMBERS_MAX]);
+
+/* 0 if it has a database with kubeadm's objects.  -1: CORRUPT, UNSAFE, or the node's. */
+int database_files_check(struct node *node, const char *data_dir, struct err *err);
 
 /* The last entry that the database in a data dir has applied; both 0 if that cannot be read. */
 void database_files_applied(struct node *node, const char *data_dir, uint64_t *index,

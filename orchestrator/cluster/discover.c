@@ -317,7 +317,8 @@ static void use_kubeconfig_name(const struct discover_settings *settings, struct
 	const char *ours;
 	scoped(kube) struct kube *kube = kube_new(settings->kube, NO_ERR);
 
-	if (has_ca_of(kube, d, &ours, theirs) == CHOICE_TRUE)
+	if (kube && (node_ssh_is_local(d->hosts[0].node.address, &d->ssh) ||
+		     has_ca_of(kube, d, &ours, theirs) == CHOICE_TRUE))
 		d->cluster.name = arena_strdup(d->arena, kube->config.cluster);
 }
 
@@ -346,6 +347,7 @@ int discover(const struct discover_settings *settings, const struct metadata *in
 				 .ssh = *settings->ssh,
 				 .no_ssh = discover_is_direct(settings) };
 	d->cluster.arena = d->arena;
+	d->ssh.includes_local = !d->no_ssh && discover_means_local(settings);
 	int failed = d->no_ssh ? discover_direct(settings, d, &where, err)
 			       : discover_nodes(settings, inventory, d, &where, err);
 	const bool unnamed = d->named_nodes && !d->cluster.name && !inventory;

@@ -84,8 +84,10 @@ struct host {
 	const char *file_fault;    /* why its database file is of no use; NULL: none is known */
 	const char *listed_voters; /* for cluster_has_quorum(); NULL: no list */
 	/* of a member that does not answer, see cluster_examine_silent() */
-	const char *data_fault;  /* "damaged" or "missing"; NULL: no fault was found */
-	const char *last_words;  /* the fatal line of an etcd that has ended; NULL: none */
+	const char *data_fault;     /* "damaged" or "missing"; NULL: no fault was found */
+	const char *database_fault; /* the damage in its database, if that was read; or NULL */
+	bool has_database;          /* it was read, and only the WAL is damaged or missing */
+	const char *last_words;     /* the fatal line of an etcd that has ended; NULL: none */
 	const char *data_detail; /* where the damage is, or why the data was not checked; or NULL */
 	/* all pages of its database, and its WAL from there on, were read by us or by etcd */
 	bool data_is_sound;

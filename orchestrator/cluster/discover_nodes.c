@@ -230,6 +230,13 @@ static const char *find_earlier(const struct discover_settings *settings,
 	return kube ? earlier_nodes_find(settings, &kube->config, d->arena, out) : NULL;
 }
 
+/* Whether the local machine is the only control plane, and has another address by now. */
+static bool lacks_local(const struct discovery *d, const struct cluster *earlier)
+{
+	return d->ssh.includes_local && cluster_host_count(earlier) == 1 &&
+	       !node_local_has_address(cluster_host(earlier, 0).address);
+}
+
 int discover_nodes(const struct discover_settings *settings, const struct metadata *inventory,
 		   struct discovery *d, struct cluster *where, struct err *err)
 {
@@ -251,11 +258,16 @@ int discover_nodes(const struct discover_settings *settings, const struct metada
 	if (cluster_host_count(where))
 		return leave_out_members(settings->without, d, where, err);
 	const char *source = find_earlier(settings, inventory, d, &earlier);
+	if (source ? lacks_local(d, &earlier) : !d->api_answered || d->ssh.includes_local) {
+		const char *seed = discover_seed(settings, d, &earlier);
+		source = seed ? seed : source;
+	}
 	if (source) {
 		log_warning("%s%s",
 			    d->api_answered ? "" : "a request to the Kubernetes API failed: ",
 			    api_err.text);
-		log_notice("Going on over SSH, with the node addresses from %s.", source);
+		log_notice("Going on%s with the node addresses from %s.",
+			   d->ssh.includes_local ? "" : " over SSH,", source);
 		d->earlier_nodes = true;
 		known_cluster_pin(settings->known, &earlier);
 		return use_inventory(settings, &earlier, d, where, err);

@@ -30,7 +30,23 @@ bool discover_nodes_missing(const struct discover_settings *settings, struct dis
 int discover_parse_nodes(const char *text, struct arena *arena, struct cluster *out,
 			 struct err *err);
 
+/* --- discover_seed.c: from one host to all members, when nothing else names them. */
+
+/* Whether we are root on a control plane of the cluster that the kubeconfig and profile mean. */
+bool discover_means_local(const struct discover_settings *settings);
+
+/*
+ * Reads the members from the files of that control plane, or else of the host in the kubeconfig's
+ * server address.  Returns a description of the source, in d's arena; NULL: that has failed.
+ */
+const char *discover_seed(const struct discover_settings *settings, struct discovery *d,
+			  struct cluster *out);
+
 /* --- discover_roles.c: what runs on which host. */
+
+/* *pod: NULL if there is no manifest.  *parked: an unfinished run has moved it away. */
+int discover_read_manifest(struct node *node, struct arena *arena, const char *name, bool *parked,
+			   uint64_t deadline, const struct tree **pod, struct err *err);
 
 /*
  * Logs in to the hosts of d, reads their manifests and units, and sorts them by role: `pods`, which

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "base/yaml.h"
 #include "cluster/discover_parts.h"
+#include "node/node_ssh.h"
 #include "service/manifests.h"
 #include "service/unit.h"
 #include "steps/run_state.h"
@@ -20,9 +21,8 @@ struct reading {
 	bool failed[CLUSTER_MEMBERS_MAX];
 };
 
-/* *pod: NULL if there is no manifest.  *parked: an unfinished run has moved it away. */
-static int read_manifest(struct node *node, struct arena *arena, const char *name, bool *parked,
-			 uint64_t deadline, const struct tree **pod, struct err *err)
+int discover_read_manifest(struct node *node, struct arena *arena, const char *name, bool *parked,
+			   uint64_t deadline, const struct tree **pod, struct err *err)
 {
 	scoped(buf) struct buf text = BUF_INIT(MANIFEST_MAX);
 	scoped(mem) char *path = NULL;
@@ -44,20 +44,21 @@ static int read_pods(struct node *node, void *arg, struct err *err)
 	const struct reading *r = arg;
 	struct host *found = &r->d->hosts[node->index];
 	struct arena *arena = r->d->hosts[node->index].arena;
-	uint64_t deadline = deadline_sooner(r->end, READ_MS);
 	const struct tree *api, *etcd;
 
-	if (node_open(node, deadline, err))
+	if (node_ssh_open_asking(node, r->end, READ_MS, err))
 		return -1;
+	const uint64_t deadline = deadline_sooner(r->end, READ_MS);
 	found->reached = true;
-	if (read_manifest(node, arena, "kube-apiserver", &found->unfinished_run, deadline, &api,
-			  err) ||
+	if (discover_read_manifest(node, arena, "kube-apiserver", &found->unfinished_run, deadline,
+				   &api, err) ||
 	    (api ? static_pod_apiserver(arena, api, &found->api, err)
 		 : node_exists(node, "/etc/kubernetes/admin.conf", deadline, &found->lacks_api,
 			       err)))
 		return -1;
 	found->has_api = api != NULL;
-	if (read_manifest(node, arena, "etcd", &found->unfinished_run, deadline, &etcd, err))
+	if (discover_read_manifest(node, arena, "etcd", &found->unfinished_run, deadline, &etcd,
+				   err))
 		return -1;
 	if (etcd && static_pod_member(arena, etcd, &r->d->cluster.members[node->index], err))
 		return err_in(err, MANIFESTS "/etcd.yaml");
@@ -148,7 +149,7 @@ static int read_unit(struct node *node, void *arg, struct err *err)
 	err_set(err, ERR_REMOTE,
 		MANIFESTS "/etcd.yaml does not exist, and no systemd unit runs its etcd");
 	if (found->has_api || found->lacks_api)
-		return -1;
+		return err_because(err, CAUSE_NO_DATA_DIR);
 	err_hint(err,
 		 "if it is a new machine, and all control planes are gone: kubectl etcd-backup "
 		 "help rebuild; if some are left, name only those");

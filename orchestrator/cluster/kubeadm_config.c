@@ -8,7 +8,7 @@ enum { ASK_MS = 10 * 1000, COPY_MS = 10 * 60 * 1000, STALL_MS = 60 * 1000, COPIE
 
 struct request {
 	const struct discovery *d;
-	const char *config;
+	const char *config, *data_dir;
 };
 
 static int take_config(struct request *r, const struct tree *object, struct err *err)
@@ -47,9 +47,8 @@ static int read_database(struct node *node, void *arg, struct err *err)
 	scoped(memory_file) struct memory_file file = { .fd = -1 };
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 };
-	struct database_copy copy = { .path = arena_printf(
-					      arena, "%s/member/snap/db",
-					      r->d->cluster.members[node->index].data_dir) };
+	struct database_copy copy = { .path = arena_printf(arena, "%s/member/snap/db",
+							   r->data_dir) };
 	const struct snapshot_call call = { false, deadline_in(COPY_MS), STALL_MS, write_copy,
 					    &file.sink };
 	struct etcd_snapshot snapshot;
@@ -64,14 +63,17 @@ static int read_database(struct node *node, void *arg, struct err *err)
 	return take_config(r, stored_object_find(&db, arena, KUBEADM_CONFIG_KEY), err);
 }
 
-const char *kubeadm_config_read(const struct discovery *d, struct err *err)
+const char *kubeadm_config_read(const struct discovery *d, const char *data_dir, struct err *err)
 {
 	struct request r = { .d = d };
 
 	err_set(err, ERR_CONFIG, "no member's settings are known");
 	for (int pass = 0; pass <= COPIES; pass++)
 		for (size_t i = 0; i < d->cluster.count && !err_is_final(err); i++) {
-			if (pass ? !d->hosts[i].read : !d->hosts[i].answers)
+			r.data_dir = d->hosts[i].read && pass < COPIES
+					     ? d->cluster.members[i].data_dir
+					     : data_dir;
+			if (pass ? !d->hosts[i].reached : !d->hosts[i].answers)
 				continue;
 			if (!fleet_run_on(d->fleet, i, pass ? read_database : ask_member, &r,
 					  err)) {

@@ -9,6 +9,7 @@
 
 /*
  * Its YAML, in d's arena: from a member that answers, or else from a member's database file, which
- * is copied whole.  NULL: the error of the last attempt.  Not for a worker.
+ * is copied whole; `data_dir` is tried if no manifest leads to one.  NULL: the error of the last
+ * attempt.  Not for a worker.
  */
-const char *kubeadm_config_read(const struct discovery *d, struct err *err);
+const char *kubeadm_config_read(const struct discovery *d, const char *data_dir, struct err *err);

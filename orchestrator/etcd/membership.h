@@ -18,6 +18,10 @@ int membership_list(struct etcd_client *client, uint64_t deadline, struct etcd_m
 int membership_add_learner(struct etcd_client *client, const char *peer_urls, uint64_t deadline,
 			   struct err *err);
 
+/* Gives a member other peer URLs. */
+int membership_update(struct etcd_client *client, uint64_t id, const char *peer_urls,
+		      uint64_t deadline, struct err *err);
+
 /* Lets a learner vote.  etcd refuses until it has caught up. */
 int membership_promote(struct etcd_client *client, uint64_t id, uint64_t deadline, struct err *err);
 

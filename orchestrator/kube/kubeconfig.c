@@ -10,6 +10,7 @@
 #include "base/tree.h"
 #include "base/yaml.h"
 #include "kube/impersonate.h"
+#include "kube/static_pod.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -198,17 +199,26 @@ static int read_context(struct files *files, const struct kube_settings *setting
 {
 	const char *context =
 		settings->context && *settings->context ? settings->context : find_current(files);
+	enum err_cause cause = CAUSE_NONE;
 	size_t file = 0;
 
 	if (!context && (!settings->kubeconfig || !*settings->kubeconfig)) {
 		if (use_service_account(files, err))
 			return -1;
+		/* Root on a control plane needs no kubeconfig of its own, as with kubeadm. */
+		if (!files->count && !getenv("KUBECONFIG")) {
+			if (!access(ADMIN_CONF, R_OK))
+				add_file(files, ADMIN_CONF, false, NO_ERR);
+			cause = CAUSE_MISSING;
+		}
 		context = find_current(files);
 	}
-	if (!context)
-		return err_set(err, ERR_CONFIG,
-			       files->count ? "no context is set in the kubeconfig"
-					    : "no kubeconfig was found");
+	if (!context) {
+		err_set(err, ERR_CONFIG,
+			files->count ? "no context is set in the kubeconfig"
+				     : "no kubeconfig was found");
+		return err_because(err, cause);
+	}
 	const struct tree *map =
 		find_entry(files, "contexts", "context", context, true, &file, err);
 	if (!map)

@@ -38,7 +38,8 @@ struct kubeconfig kubeconfig_empty(void);
 
 /*
  * Reads the file of --kubeconfig, which must exist; without the flag the files in $KUBECONFIG, or
- * ~/.kube/config.  -1 (CONFIG): a file or an entry is missing or wrong.
+ * ~/.kube/config, or kubeadm's admin.conf.  -1 (CONFIG): a file or an entry is missing or wrong;
+ * with CAUSE_MISSING if the user neither has nor names a kubeconfig.
  */
 int kubeconfig_load(const struct kube_settings *settings, struct kubeconfig *out, struct err *err);
 /* The names of all contexts in those files, as a list.  NULL: as kubeconfig_load(). */

@@ -183,7 +183,7 @@ int static_pod_member(struct arena *arena, const struct tree *tree, struct membe
 		return err_set(err, ERR_CONFIG,
 			       "etcd reads a --config-file: its settings are not in the manifest");
 	if (settings_member(&s, &m, err))
-		return -1;
+		return settings_try_path(&s, "data-dir") ? -1 : err_because(err, CAUSE_NO_DATA_DIR);
 	m.image = arena_strdup(arena, tree_string(container, "image"));
 	m.version = image_version(arena, m.image);
 	if (m.version && m.version[0] == 'v')

@@ -11,6 +11,8 @@
 #include "etcd/settings.h"
 
 #define MANIFESTS "/etc/kubernetes/manifests"
+#define ADMIN_CONF "/etc/kubernetes/admin.conf"
+#define DEFAULT_DATA_DIR "/var/lib/etcd"
 /* kubelet renews this certificate by itself.  The file has its key, too. */
 #define KUBELET_CLIENT_PEM "/var/lib/kubelet/pki/kubelet-client-current.pem"
 /*

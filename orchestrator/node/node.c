@@ -380,7 +380,7 @@ int node_tunnel(struct node *node, const char *host, unsigned port, uint64_t dea
 
 void node_tunnel_close(struct node *node)
 {
-	if (!node->direct)
+	if (!node->direct && node->ops->tunnel_close)
 		node->ops->tunnel_close(node);
 }
 

@@ -1,9 +1,17 @@
 #include "node/node_local.h"
 
+#include "base/clock.h"
 #include "base/file.h"
+#include "base/mem.h"
 #include "base/proc.h"
+#include "node/quote.h"
+#include "node/ssh/ssh.h"
 
 #include <errno.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netdb.h>
+#include <string.h>
 
 static int local_run(struct node *node, const char *const args[], const struct node_input *input,
 		     uint64_t deadline, struct buf *out, struct buf *errs, int *status,
@@ -46,4 +54,55 @@ void node_local_init(struct node *node, const char *name)
 			       .ops = &local_ops,
 			       .cancel_fd = -1,
 			       .direct = true };
+}
+
+static int host_run(struct node *node, const char *const args[], const struct node_input *input,
+		    uint64_t deadline, struct buf *out, struct buf *errs, int *status,
+		    struct err *err)
+{
+	const struct quote_how how = { .nice = node->low_priority,
+				       .ionice = node->low_priority && node->ionice,
+				       .seconds = (unsigned)ms_until(deadline) / 1000 + 1 };
+	scoped(buf) struct buf line = BUF_INIT(NODE_OUTPUT_MAX), said = BUF_INIT(NODE_OUTPUT_MAX);
+
+	buf_adds(&line, "cd / && exec env LC_ALL=C ");
+	if (quote_command(args, &how, &line, err) ||
+	    local_run(node, argv("sh", "-c", line.data), input, deadline, out, &said, status, err))
+		return err->code == ERR_TIMEOUT ? err_because(err, CAUSE_NO_ANSWER) : -1;
+	buf_add(errs, buf_str(&said), said.len < errs->max ? said.len : errs->max);
+	return 0;
+}
+
+/* No carrier is needed, but callers also open a tunnel to learn whether anything listens. */
+static int host_tunnel(struct node *node, const char *host, unsigned port, uint64_t deadline,
+		       struct http_carrier *carrier, struct err *err)
+{
+	const struct ssh_target to = { .host = host, .port = port, .cancel_fd = node->cancel_fd };
+
+	carrier->local = NULL;
+	return ssh_knock(&to, deadline, err);
+}
+
+void node_local_init_host(struct node *node, const char *name, const char *address)
+{
+	static const struct node_ops ops = { .run = host_run, .tunnel = host_tunnel };
+
+	*node = (struct node){ .name = name, .address = address, .ops = &ops, .cancel_fd = -1 };
+}
+
+bool node_local_has_address(const char *address)
+{
+	struct ifaddrs *all;
+	char text[NI_MAXHOST];
+	bool found = false;
+
+	if (!address || getifaddrs(&all))
+		return false;
+	for (const struct ifaddrs *at = all; at && !found; at = at->ifa_next)
+		found = at->ifa_addr && !(at->ifa_flags & IFF_LOOPBACK) &&
+			!getnameinfo(at->ifa_addr, sizeof(struct sockaddr_in6), text, sizeof(text),
+				     NULL, 0, NI_NUMERICHOST) &&
+			strcmp(text, address) == 0;
+	freeifaddrs(all);
+	return found;
 }

@@ -5,6 +5,7 @@
 #include "node/quote.h"
 
 #include <poll.h>
+#include <pthread.h>
 #include <stdlib.h>
 
 enum { COMMAND_MAX = 128 * 1024, ERRORS_MAX = 4096, RETRIES = 5, RETRY_MS = 500 };
@@ -18,6 +19,7 @@ struct node_ssh {
 	struct ssh *ssh;
 	bool logged_in_before; /* once true, `sudo` is valid */
 	bool sudo;             /* commands need sudo -n */
+	bool may_ask;
 	char *host_key;
 };
 
@@ -35,6 +37,7 @@ static int connect_session(struct node *node, uint64_t deadline, struct err *err
 	if (ssh_config_read(&impl->settings, node->address, deadline, node->cancel_fd, arena,
 			    &target, err))
 		return -1;
+	target.confirm = impl->may_ask ? target.confirm : NULL;
 	impl->ssh = ssh_open(&target, deadline, err);
 	/* a node that let us in before gets a few chances: an undo may depend on it */
 	for (int retry = 0;
@@ -159,11 +162,32 @@ static const struct node_ops node_ssh_ops = {
 	.close = ssh_node_close,
 };
 
+int node_ssh_open_asking(struct node *node, uint64_t end, uint64_t ms, struct err *err)
+{
+	static pthread_mutex_t terminal = PTHREAD_MUTEX_INITIALIZER;
+	struct node_ssh *impl = node->impl;
+
+	if (!node_open(node, deadline_sooner(end, ms), err))
+		return 0;
+	if (err->code != ERR_HOSTKEY || err->cause != CAUSE_MISSING || !impl->settings.confirm)
+		return -1;
+	pthread_mutex_lock(&terminal);
+	impl->may_ask = true;
+	node_open(node, deadline_in(ms), NO_ERR); /* This may time out while the user thinks. */
+	impl->may_ask = false;
+	pthread_mutex_unlock(&terminal);
+	*err = ERR_INIT;
+	return node_open(node, deadline_sooner(end, ms), err);
+}
+
 void node_ssh_init(struct node *node, const char *name, const char *address,
 		   const struct ssh_settings *settings)
 {
+	if (node_ssh_is_local(address, settings)) {
+		node_local_init_host(node, name, address);
+		return;
+	}
 	struct node_ssh *impl = mem_zalloc(sizeof(*impl));
-
 	impl->settings = *settings;
 	*node = (struct node){ .name = name,
 			       .address = address,

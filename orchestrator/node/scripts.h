@@ -19,7 +19,8 @@ extern const char script_addresses[], script_can_hang_up[], script_control_plane
 /* for a rebuild or a repair */
 extern const char script_copy_directory[], script_copy_from_image[], script_drop_files[],
 	script_in_use[], script_kubeadm[], script_listeners[], script_missing_images[],
-	script_link_kubelet[], script_put_file[], script_set_server[];
+	script_link_kubelet[], script_put_file[], script_set_server[], script_identity[],
+	script_bring_data[], script_make_manifest[], script_load_image[];
 
 /* The first words of an argv that runs a script; its arguments follow. */
 #define SH(name) "sh", "-c", script_##name, "sh"

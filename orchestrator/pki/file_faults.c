@@ -66,12 +66,16 @@ static const char *manifest_path(const struct pki_host *host, const char *pod)
 	return arena_printf(host->arena, MANIFESTS "/%s.yaml", pod);
 }
 
+static const struct tree *first_container(const struct pki_host *host, const char *path)
+{
+	return tree_first(tree_get(pki_host_pod(host, path), "spec"), "containers");
+}
+
 const char *pki_host_version(const struct pki_host *host)
 {
 	for (const char *const *pod = control_plane_pods + 1; *pod; pod++) {
-		const struct tree *spec =
-			tree_get(pki_host_pod(host, manifest_path(host, *pod)), "spec");
-		const char *image = tree_string(tree_first(spec, "containers"), "image");
+		const char *image =
+			tree_string(first_container(host, manifest_path(host, *pod)), "image");
 		const char *tag = image ? strstr(image, ":v") : NULL;
 		if (tag && text_minor_len(tag + 2))
 			return tag + 2;
@@ -153,6 +157,22 @@ static const char *find_parked(const struct pki_host *host, const char *pod)
 	return newest ? newest->path : NULL;
 }
 
+/* False if it is known to be from before an upgrade, or another host's. */
+static bool may_be_current(const struct search *s, const char *parked, const char *path)
+{
+	const struct tree *own = first_container(s->files, parked);
+	const char *image = tree_string(own, "image"), *tag = image ? strstr(image, ":v1.") : NULL;
+	const bool names_host = text_among(path, " " ETCD_MANIFEST " " API_MANIFEST " ");
+
+	for (size_t i = 0; i < s->facts->count; i++) {
+		const struct tree *other = first_container(&s->facts->hosts[i].files, path);
+		if (other && (!text_same(image, tree_string(other, "image")) ||
+			      (names_host && tree_same(own, other))))
+			return false;
+	}
+	return !tag || !text_minor_differs(tag + 2, pki_host_version(s->files));
+}
+
 /* Another node's manifest would lack the edits that a copy on this node has. */
 static void add_manifest_fault(const struct search *s, const char *path, const char *pod)
 {
@@ -176,6 +196,12 @@ static void add_manifest_fault(const struct search *s, const char *path, const c
 			"if that copy is right and %s should run, move it to %s.  To do without "
 			"the copy, name the node: kubectl etcd-backup repair files %s",
 			pod, path, s->files->name);
+	}
+	if (parked && !text && may_be_current(s, parked, path)) {
+		fault.parked = parked;
+		fault.advice = NULL;
+		what = arena_printf(s->arena, "%s, written at %s", what,
+				    TIME_TEXT(pki_host_find(s->files, parked)->mtime));
 	}
 	add_fault(s, fault, what);
 }

@@ -9,6 +9,8 @@
 #include "snapshot/metadata.h"
 
 #define KUBELET_CONF KUBERNETES_DIR "/kubelet.conf"
+#define ROOT_KUBECONFIG "/root/.kube/config"
+#define ETCD_MANIFEST MANIFESTS "/etcd.yaml"
 #define API_MANIFEST MANIFESTS "/kube-apiserver.yaml"
 
 /* "etcd", then the API server and the controllers; ends with NULL. */
@@ -32,6 +34,7 @@ struct file_fault {
 	bool minor;         /* nothing stops for it: it is repaired only together with others */
 	/* What a person must decide.  If set, it is repaired only on a host that the user names. */
 	const char *advice;
+	const char *parked; /* where the host has a copy of a manifest that is missing, or NULL */
 	bool unproved; /* a CA or sa.pub is missing, and no evidence vouches for its replacement */
 };
 

@@ -149,7 +149,7 @@ static int copy_manifest(struct mending *m, const struct pki_host *from, const c
 	}
 	if (put_text(m, path, make_manifest(m, from, path), pki_host_find(from, path), how, err))
 		return -1;
-	if (!text_ends(path, "/etcd.yaml") ||
+	if (!text_ends(path, "/etcd.yaml") || m->repair->data_from ||
 	    (m->files->has_etcd && text_same(member->data_dir, m->facts->data_dir) &&
 	     (text_same(member->name, m->repair->name) ||
 	      text_same(member->peer_url, from->member.peer_url))))
@@ -192,6 +192,10 @@ static int repair_fault(struct mending *m, const struct file_fault *fault, struc
 	const struct pki_host *from = file_fault_donor(m->facts, m->host, fault);
 	const char *shown = from ? from->name : NULL;
 
+	if (fault->parked && !m->repair->named)
+		return put_text(m, fault->path, pki_host_text(m->files, fault->parked),
+				pki_host_find(m->files, fault->parked),
+				arena_printf(m->arena, "from %s", fault->parked), err);
 	/* The store must not settle a dispute that its evidence has left open. */
 	if (fault->advice && (!m->repair->named || (!from && fault->kind == FILE_SHARED))) {
 		err_set(err, ERR_UNSAFE, "%s", fault->evidence);
@@ -311,6 +315,48 @@ static void renew(const struct mending *m)
 	add_command(m, "certs renew all");
 }
 
+/*
+ * Undoes the edits of --data-dir and of its volume.  Data at the usual place stays there.  Other
+ * data is copied, because kubeadm's next upgrade would not find it.
+ */
+static int use_data(struct mending *m, struct err *err)
+{
+	const struct tree *pod = pki_host_pod(m->files, ETCD_MANIFEST),
+			  *spec = tree_get(pod, "spec");
+	const struct tree *mounts = tree_get(tree_first(spec, "containers"), "volumeMounts");
+	const struct tree *volume = tree_find(tree_get(spec, "volumes"), "name", "etcd-data");
+	const struct settings flags = static_pod_settings(m->arena, pod, "etcd", NULL);
+	const char *mount = tree_string(tree_find(mounts, "name", "etcd-data"), "mountPath");
+	const char *path = tree_string(tree_get(volume, "hostPath"), "path");
+	const char *flag = settings_get(&flags, "data-dir"), *from = m->repair->data_from;
+	const bool stays = text_same(from, mount) || text_same(from, path) ||
+			   text_same(from, DEFAULT_DATA_DIR);
+
+	if (mount && path && flag && !settings_get(&flags, "wal-dir")) {
+		const struct replacement edits[] = {
+			{ arena_printf(m->arena, "--data-dir=%s", flag),
+			  arena_printf(m->arena, "--data-dir=%s", mount) },
+			{ arena_printf(m->arena, "path: %s", path),
+			  arena_printf(m->arena, "path: %s", stays ? from : path) }
+		};
+		const char *how = arena_printf(m->arena, "uses %sthe data in %s",
+					       stays ? "" : "a copy of ", from);
+		note_change(m, ETCD_MANIFEST, how);
+		m->repair->data_before =
+			stays && m->files->has_etcd ? m->files->member.data_dir : path;
+		m->repair->data_from = stays ? NULL : from;
+		if (put_text(m, ETCD_MANIFEST,
+			     readdress(m->arena, pki_host_text(m->files, ETCD_MANIFEST), edits, 2),
+			     pki_host_find(m->files, ETCD_MANIFEST), how, err))
+			return -1;
+		if (m->files->has_etcd && text_same(m->files->member.data_dir, stays ? from : path))
+			return 0;
+	}
+	err_set(err, ERR_UNSAFE, ETCD_MANIFEST " does not name its data as kubeadm does");
+	return err_hint(err, "edit it, so that --data-dir leads to %s through a hostPath volume",
+			from);
+}
+
 static int end_host(struct mending *m, struct err *err)
 {
 	const char *path = m->files->api.encryption_config;
@@ -326,6 +372,8 @@ static int end_host(struct mending *m, struct err *err)
 		}
 	if (m->host->expired && !m->host->no_renewal)
 		renew(m);
+	if (m->repair->data_from && use_data(m, err))
+		return -1;
 	if (!m->repair->gets_flag || !pki_host_text(m->files, path))
 		return 0;
 	return put_text(m, path, encryption_add_identity(m->arena, pki_host_text(m->files, path)),
@@ -354,6 +402,63 @@ int file_repair_restore(struct file_facts *facts, const struct repair_sources *s
 	for (size_t i = 0; i < facts->count; i++) {
 		struct mending m = begin_host(facts, repairs, i);
 		if (repairs[i].wanted && end_host(&m, err))
+			return err_in(err, "%s", m.files->name);
+	}
+	return 0;
+}
+
+static int readdress_host(struct mending *m, const struct replacement moves[], bool has_moved,
+			  struct err *err)
+{
+	static const char *const paths[] = { ETCD_MANIFEST,
+					     API_MANIFEST,
+					     MANIFESTS "/kube-controller-manager.yaml",
+					     MANIFESTS "/kube-scheduler.yaml",
+					     ADMIN_CONF,
+					     KUBERNETES_DIR "/super-admin.conf",
+					     KUBERNETES_DIR "/controller-manager.conf",
+					     KUBERNETES_DIR "/scheduler.conf",
+					     KUBELET_CONF,
+					     KUBELET_DIR "/kubeadm-flags.env",
+					     KUBELET_DIR "/config.yaml",
+					     "/etc/default/kubelet",
+					     "/etc/sysconfig/kubelet",
+					     ROOT_KUBECONFIG };
+	static const char *const leaves[][3] = { { "apiserver", "apiserver.crt", "ca.key" },
+						 { "etcd-server", "etcd/server.crt",
+						   "etcd/ca.key" },
+						 { "etcd-peer", "etcd/peer.crt", "etcd/ca.key" } };
+	/* Tokens name their issuer, so that stays. */
+	struct replacement all[CLUSTER_MEMBERS_MAX + 1] = { keep_flag(
+		m->arena, m->files, "service-account-issuer", "") };
+
+	memcpy(all + 1, moves, m->facts->count * sizeof(*moves));
+	/* Another etcd has the address only in --initial-cluster, which it ignores by now. */
+	for (size_t i = !has_moved; i < LENGTH(paths); i++) {
+		const char *text = pki_host_text(m->files, paths[i]);
+		if (text &&
+		    put_text(m, paths[i], readdress(m->arena, text, all, LENGTH(all)),
+			     pki_host_find(m->files, paths[i]), "with the new address", err))
+			return -1;
+	}
+	for (size_t i = 0; has_moved && i < (m->host->has_etcd_pod ? LENGTH(leaves) : 1); i++) {
+		if (!pki_host_text(m->files, pki_host_pki_path(m->files, leaves[i][2])))
+			return err_set(err, ERR_UNSAFE, "kubeadm cannot make %s without %s",
+				       leaves[i][1], leaves[i][2]);
+		recreate(m,
+			 &(struct file_fault){ FILE_LEAF, pki_host_pki_path(m->files, leaves[i][1]),
+					       .name = leaves[i][0] });
+	}
+	m->repair->wanted = m->repair->readdressed = m->changed;
+	return 0;
+}
+
+int file_repair_readdress(struct file_facts *facts, const struct replacement moves[],
+			  struct host_repair repairs[], struct err *err)
+{
+	for (size_t i = 0; i < facts->count; i++) {
+		struct mending m = begin_host(facts, repairs, i);
+		if (m.host->is_control_plane && readdress_host(&m, moves, moves[i].from, err))
 			return err_in(err, "%s", m.files->name);
 	}
 	return 0;
@@ -413,8 +518,9 @@ static const char *find_first_restart(const struct pki_host *files, const struct
 	return tree_get(changes, KUBELET_CONF) ? api_pods[1] : NULL;
 }
 
-static int add_kubeadm_config(const struct pki_host *files, struct host_repair *repair,
-			      const char *config, struct err *err)
+const char *file_repair_kubeadm_config(const struct pki_host *files,
+				       const struct host_repair *repair, const char *config,
+				       struct err *err)
 {
 	struct arena *arena = files->arena;
 	const char *version = tree_string(
@@ -425,19 +531,18 @@ static int add_kubeadm_config(const struct pki_host *files, struct host_repair *
 	if (!version || !repair->address)
 		return err_set(err, ERR_CONFIG, "%s",
 			       version ? "the node's IP address is not known"
-				       : "kubeadm's ClusterConfiguration is not valid");
+				       : "kubeadm's ClusterConfiguration is not valid"),
+		       NULL;
 	tree_set_string(arena, api, "advertiseAddress", repair->address);
-	tree_set_number(arena, api, "bindPort", files->api.port);
+	tree_set_number(arena, api, "bindPort", files->api.port ? files->api.port : 6443);
 	tree_set_string(arena, node, "name", repair->name);
 	tree_set_string(arena, init, "apiVersion", version);
 	tree_set_string(arena, init, "kind", "InitConfiguration");
 	tree_set(arena, init, "localAPIEndpoint", api);
 	tree_set(arena, init, "nodeRegistration", node);
-	if (yaml_write(init, &text, err))
-		return -1;
-	tree_set_string(arena, repair->node.run_files, REBUILD_KUBEADM,
-			arena_printf(arena, "%s---\n%s", buf_str(&text), config));
-	return 0;
+	return yaml_write(init, &text, err)
+		       ? NULL
+		       : arena_printf(arena, "%s---\n%s", buf_str(&text), config);
 }
 
 static bool lists(const struct tree *list, const char *text)
@@ -474,7 +579,7 @@ int file_repair_finish(const struct pki_host *files, struct host_repair *repair,
 		       bool at_once, struct err *err)
 {
 	struct arena *arena = files->arena;
-	const bool kubelet = tree_get(repair->changes, KUBELET_CONF) != NULL;
+	const bool kubelet = lists(repair->node.removed, KUBELET_CONF);
 	struct tree *notes = tree_map(arena);
 	scoped(buf) struct buf text = BUF_INIT(MANIFEST_MAX);
 
@@ -486,10 +591,17 @@ int file_repair_finish(const struct pki_host *files, struct host_repair *repair,
 	tree_set_string(arena, notes, "restarts", repair->restarts);
 	tree_set_bool(arena, notes, "atOnce", at_once);
 	tree_set_bool(arena, notes, "downtime", repair->downtime);
-	tree_set_bool(arena, notes, "kubelet", kubelet);
+	tree_set_bool(arena, notes, "noQuorum", repair->no_quorum);
+	tree_set_string(arena, notes, "dataFrom", repair->data_from);
+	tree_set_bool(arena, notes, "kubelet",
+		      repair->readdressed || tree_get(repair->changes, KUBELET_CONF));
 	tree_set_bool(arena, notes, "rotates", kubelet && pki_host_find(files, KUBELET_CLIENT_PEM));
 	if (json_write(notes, false, &text, err))
 		return -1;
 	tree_set_string(arena, repair->node.run_files, REPAIR_NOTES, buf_str(&text));
-	return repair->node.needs_kubeadm ? add_kubeadm_config(files, repair, config, err) : 0;
+	if (!repair->node.needs_kubeadm)
+		return 0;
+	config = file_repair_kubeadm_config(files, repair, config, err);
+	tree_set_string(arena, repair->node.run_files, REBUILD_KUBEADM, config);
+	return config ? 0 : -1;
 }

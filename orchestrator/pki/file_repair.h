@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "kube/readdress.h"
 #include "pki/file_faults.h"
 #include "steps/repair.h"
 
@@ -14,6 +15,8 @@ struct host_repair {
 	bool wanted;
 	bool named;                 /* by the user, so it gets what file_fault_is_optional(), too */
 	bool downtime;              /* as in REPAIR_NOTES; for file_repair_finish() */
+	bool no_quorum;             /* the same */
+	const char *data_from;      /* the directory whose data etcd is to use; NULL: its own */
 	const char *name, *address; /* of its Node; address NULL: not known */
 	const char *members;        /* etcd's, as in --initial-cluster; NULL: not known */
 
@@ -21,7 +24,9 @@ struct host_repair {
 	struct tree *commands; /* list: those of kubeadm, as in REPAIR_NOTES */
 	struct repair_node node;
 	const char *restarts; /* as in REPAIR_NOTES */
-	bool gets_flag;       /* its API server had lost --encryption-provider-config */
+	bool readdressed;
+	const char *data_before; /* with data_from: the directory that its manifest has named */
+	bool gets_flag;          /* its API server had lost --encryption-provider-config */
 	const char
 		*lost_key; /* the data needs that encryption key, and it will lack it; NULL: none */
 };
@@ -44,6 +49,18 @@ struct repair_sources {
  */
 int file_repair_restore(struct file_facts *facts, const struct repair_sources *sources,
 			struct host_repair repairs[], struct err *err);
+
+/*
+ * Call it before: replaces addresses in the files of all hosts, and wants those that change.  Host
+ * i has moved if moves[i].from is set, and then gets new certificates.  -1 (UNSAFE): it cannot.
+ */
+int file_repair_readdress(struct file_facts *facts, const struct replacement moves[],
+			  struct host_repair repairs[], struct err *err);
+
+/* What kubeadm's --config must be on that host, in its arena.  NULL: CONFIG. */
+const char *file_repair_kubeadm_config(const struct pki_host *files,
+				       const struct host_repair *repair, const char *config,
+				       struct err *err);
 
 /* The same for a renewal of all their certificates.  -1 (UNSAFE): kubeadm cannot do that. */
 int file_repair_renew(struct file_facts *facts, struct host_repair repairs[], struct err *err);

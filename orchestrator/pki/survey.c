@@ -112,7 +112,7 @@ static int ask_token_keys(struct node *node, void *arg, struct err *err)
 static int read_parked(struct node *node, void *arg, struct err *err)
 {
 	static const char *const places[] = { KUBERNETES_DIR, KUBERNETES_DIR "/*", "/root",
-					      "/tmp" };
+					      "/root/*", "/tmp" };
 	struct surveyed_host *host = &((struct file_facts *)arg)->hosts[node->index];
 	struct arena *arena = host->files.arena;
 	struct tree *paths = tree_list(arena);
@@ -262,10 +262,11 @@ static const char *find_data_dir(const struct discovery *d, const struct catalog
 		if (saved->members[0].data_dir && shares_a_node(d, saved))
 			return saved->members[0].data_dir;
 	}
-	return "/var/lib/etcd";
+	return DEFAULT_DATA_DIR;
 }
 
-struct file_facts *file_facts_read(const struct discovery *d, const struct catalog *catalog)
+struct file_facts *file_facts_read(const struct discovery *d, const struct catalog *catalog,
+				   const char *data_dir)
 {
 	struct file_facts *facts = mem_zalloc(sizeof(*facts));
 	struct reading r = { d, facts, tree_list(d->arena) };
@@ -277,7 +278,7 @@ struct file_facts *file_facts_read(const struct discovery *d, const struct catal
 		pki_host_init(&facts->hosts[i].files, d->hosts[i].node.name);
 		facts->hosts[i].now = now_unix();
 	}
-	facts->data_dir = find_data_dir(d, catalog);
+	facts->data_dir = data_dir ? data_dir : find_data_dir(d, catalog);
 	if (!d->no_ssh)
 		fleet_run(d->fleet, read_host, &r, NULL, NO_ERR);
 	facts->good_cas = find_good_cas(facts, d);
@@ -350,7 +351,10 @@ static const char *find_source(const struct file_facts *facts, const struct disc
 	for (const struct file_fault *at = host->faults; at < host->faults + host->fault_count;
 	     at++) {
 		const struct pki_host *donor = file_fault_donor(facts, host, at);
-		if (at->minor || kubeadm_can_make(facts, host, at))
+		if (at->parked)
+			source = "the node's own copies";
+		if (at->minor || at->parked || kubeadm_can_make(facts, host, at) ||
+		    (at->kind == FILE_MANIFEST && !donor && !catalog))
 			continue;
 		if (!donor && !store_may_have(facts, d, catalog, at))
 			return NULL;
@@ -396,7 +400,7 @@ static const char *find_risk(const struct file_facts *facts, const struct discov
 void pki_survey(const struct discovery *d, const struct catalog *catalog,
 		struct host_files out[CLUSTER_MEMBERS_MAX])
 {
-	scoped(file_facts) struct file_facts *facts = file_facts_read(d, catalog);
+	scoped(file_facts) struct file_facts *facts = file_facts_read(d, catalog, NULL);
 
 	memset(out, 0, CLUSTER_MEMBERS_MAX * sizeof(*out));
 	for (size_t i = 0; i < facts->count; i++) {

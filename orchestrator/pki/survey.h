@@ -37,8 +37,9 @@ struct host_files {
 void pki_survey(const struct discovery *d, const struct catalog *catalog,
 		struct host_files out[CLUSTER_MEMBERS_MAX]);
 
-/* The same with all details, for a repair.  It borrows the catalog.  Never NULL. */
-struct file_facts *file_facts_read(const struct discovery *d, const struct catalog *catalog);
+/* The same with all details, for a repair.  It borrows its arguments; data_dir may be NULL. */
+struct file_facts *file_facts_read(const struct discovery *d, const struct catalog *catalog,
+				   const char *data_dir);
 void file_facts_scoped(struct file_facts **facts); /* wipes them; NULL is allowed */
 
 /*

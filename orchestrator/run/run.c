@@ -17,6 +17,7 @@ static int place_drill(struct cluster *cluster, const struct play_ctx *ctx, stru
 static const struct run_type types[] = {
 	{ "restore", .done = "restored" },
 	{ "rollback", .steps_of = "restore", .done = "rolled back" },
+	{ "repair-database", .steps_of = "restore", .done = "restored the salvaged data on" },
 	{ "rebuild", .on_blank_hosts = true, .done = "rebuilt",
 	  .undone = "the hosts are blank again",
 	  .next = "Save a new snapshot now: the saved files name the old hosts." },
@@ -26,6 +27,8 @@ static const struct run_type types[] = {
 	{ "repair-node", REPLACES, .undone = "the node is not replaced" },
 	{ "repair-blank", REPLACES, .on_blank_hosts = true, .undone = "the host is blank again" },
 	{ "repair-files", .spares_cluster = true, .done = "put back the files of" },
+	{ "repair-address", .steps_of = "repair-files", .spares_cluster = true,
+	  .done = "put the new addresses into the files of" },
 	{ "repair-certs", .spares_cluster = true, .done = "renewed the certificates of",
 	  .next = "If your own kubeconfig is a copy of admin.conf, it has the old certificate: "
 		  "copy /etc/kubernetes/admin.conf from one of these nodes again." },

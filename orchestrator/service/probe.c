@@ -330,3 +330,18 @@ int probe_pause(struct node *node, unsigned ms, struct err *err)
 {
 	return file_wait_cancel(node->cancel_fd, (int)ms, err);
 }
+
+int probe_identity(struct node *node, const char *expected, struct arena *arena, uint64_t deadline,
+		   struct host_ref *out, struct err *err)
+{
+	scoped(buf) struct buf text = BUF_INIT(1024);
+
+	if (node_run(node, argv(SH(identity), expected, node->address), deadline, &text, err))
+		return -1;
+	char *rest = arena_strdup(arena, buf_str(&text));
+	out->name = strsep(&rest, "\n");
+	out->address = strsep(&rest, "\n");
+	return out->address && text_is_address(out->address)
+		       ? 0
+		       : err_set(err, ERR_REMOTE, "its IP address was not found");
+}

@@ -119,3 +119,10 @@ int probe_parse_safe(const char *line, enum dir_role role, bool *is_link, struct
 
 /* Waits for ms.  -1: CANCELLED. */
 int probe_pause(struct node *node, unsigned ms, struct err *err);
+
+/*
+ * The host's own name and IP address, in the arena.  That is `expected` if it has it, or else
+ * node->address, or else that of its default route.  -1: also REMOTE, it has no address.
+ */
+int probe_identity(struct node *node, const char *expected, struct arena *arena, uint64_t deadline,
+		   struct host_ref *out, struct err *err);

@@ -270,10 +270,11 @@ static int check_addresses(const struct start *s, struct err *err)
 				"address",
 				s->program, host, flags[i]);
 			err_because(err, CAUSE_MISSING);
-			return err_hint(err,
-					"give the node that address again; or replace it in %s and "
-					"in the certificates",
-					s->settings.source);
+			return err_hint(err, "give the node that address again; or %s",
+					s->service->member && s->service->member->unit
+						? "replace it in etcd's settings and certificates"
+						: "make the cluster follow: kubectl etcd-backup "
+						  "repair address");
 		}
 	return 0;
 }

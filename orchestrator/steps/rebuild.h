@@ -6,6 +6,7 @@
 
 #include "base/tree.h"
 #include "etcd/cluster.h"
+#include "kube/static_pod.h"
 #include "node/node.h"
 #include "snapshot/tar.h"
 
@@ -18,8 +19,9 @@
 #define MARK_SET_UP_BEGUN "set-up-begun"
 #define MARK_SET_UP "set-up"
 
-#define ADMIN_CONF "/etc/kubernetes/admin.conf"
 #define KUBELET_DIR "/var/lib/kubelet"
+
+struct play_ctx;
 
 /* What one host gets, and what it must have. */
 struct rebuild_node {
@@ -72,3 +74,7 @@ int run_lacks_files(struct err *err);
 
 /* Whether this can be the API's URL.  It becomes a part of commands, which people paste, too. */
 bool rebuild_server_is_plain(const char *url);
+
+/* The step update-server with these notes, of which it needs `old` and `serverMoved`. */
+int rebuild_update_server(struct node *node, const struct play_ctx *ctx, const struct tree *notes,
+			  uint64_t deadline, struct err *err);

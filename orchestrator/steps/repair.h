@@ -17,8 +17,10 @@
  *   atOnce    true: the host's member did not serve.  Unless it does now, it need not wait for its
  *             turn
  *   downtime  true: the plan has said that etcd restarts although the quorum needs it
- *   kubelet   true: kubeadm recreates kubelet.conf
- *   rotates   true: and kubelet has had a certificate that it renews by itself
+ *   dataFrom  a directory whose member etcd is to use from now on; missing: its data stays
+ *   noQuorum  true: the members cannot find each other yet, so nothing is waited for
+ *   kubelet   true: kubelet has new settings
+ *   rotates   true: kubeadm recreates kubelet.conf, and kubelet renews its certificate itself
  */
 #define REPAIR_NOTES "repair.json"
 /* What was replaced lies here, below the run's directory, under its own path. */

@@ -136,6 +136,12 @@ static int update_server(const struct talk *t, struct err *err)
 	return change(t, SYSTEM "/pods?labelSelector=k8s-app%3Dkube-proxy", NULL, err);
 }
 
+int rebuild_update_server(struct node *node, const struct play_ctx *ctx, const struct tree *notes,
+			  uint64_t deadline, struct err *err)
+{
+	return keep_trying_with(node, ctx, notes, update_server, deadline, err);
+}
+
 int step_update_server(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
 {

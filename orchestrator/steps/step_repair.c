@@ -180,7 +180,7 @@ static int park_stand_ins(const struct service *s, uint64_t deadline, struct err
  * (kubelet.h), and one without its files keeps ending.
  */
 static int stop_pods(const struct service services[], size_t count, const struct play_ctx *ctx,
-		     bool with_kubelet, uint64_t deadline, struct err *err)
+		     const struct tree *notes, uint64_t deadline, struct err *err)
 {
 	struct node *node = services->node;
 	bool done;
@@ -193,7 +193,11 @@ static int stop_pods(const struct service services[], size_t count, const struct
 		if (park_stand_ins(s, deadline, err) || s->driver->stop(s, deadline, err) ||
 		    service_kill(s, deadline, err))
 			return -1;
-	if (with_kubelet) {
+	const char *from = services->member ? tree_string(notes, "dataFrom") : NULL;
+	if (from && node_run(node, argv(SH(bring_data), from, services->member->data_dir, ctx->run),
+			     deadline, NULL, err))
+		return -1;
+	if (tree_is_true(notes, "atOnce") || tree_is_true(notes, "kubelet")) {
 		if (node_run(node, argv("systemctl", "restart", "kubelet"), deadline, NULL, err))
 			return -1;
 		services->memory->kubelet_restarted = services->memory->kubelet_forgot_pods = true;
@@ -260,7 +264,7 @@ static int wait_controllers_run(const struct service *s, struct err *err)
  * A pod that does not work fails no step: the locks must not stand in the way of the next repair.
  */
 static int start_pods(const struct service services[], size_t count, const struct play_ctx *ctx,
-		      uint64_t deadline, struct err *err)
+		      bool waits, uint64_t deadline, struct err *err)
 {
 	struct node *node = services->node;
 	struct play_node *self = play_node(ctx, node);
@@ -268,7 +272,7 @@ static int start_pods(const struct service services[], size_t count, const struc
 	for (const struct service *s = services; s < services + count; s++) {
 		if (s->driver->start(s, deadline, err))
 			return -1;
-		if (self->error.code ||
+		if (!waits || self->error.code ||
 		    !(s->member     ? wait_leader(s, err)
 		      : s->optional ? wait_controllers_run(s, err)
 				    : step_wait_apiserver(node, ctx, deadline_in(START_MS), err)))
@@ -300,10 +304,9 @@ static int restart_pods(struct node *node, const struct play_ctx *ctx, const str
 	services[count++] = play_controllers(node, ctx);
 	for (size_t i = 0; i < count; i++)
 		services[i].cluster_down = at_once;
-	if (stop_pods(services, count, ctx, at_once || tree_is_true(notes, "kubelet"), deadline,
-		      err))
+	if (stop_pods(services, count, ctx, notes, deadline, err))
 		return -1;
-	return start_pods(services, count, ctx, deadline, err);
+	return start_pods(services, count, ctx, !tree_is_true(notes, "noQuorum"), deadline, err);
 }
 
 /*
@@ -451,5 +454,10 @@ int step_restart_in_turn(struct node *node, const struct play_ctx *ctx, uint64_t
 int step_check_repaired(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
-	return play_note_error(ctx) ? 0 : step_check_cluster(node, ctx, deadline, err);
+	scoped(arena) struct arena *arena = arena_new();
+	const struct tree *notes = read_notes(node, ctx, arena, deadline, err);
+
+	if (!notes || play_note_error(ctx) || tree_is_true(notes, "noQuorum"))
+		return notes ? 0 : -1;
+	return step_check_cluster(node, ctx, deadline, err);
 }

@@ -76,6 +76,10 @@ struct browse_proxy *browse_proxy_open(const char *name, const char *address,
 		return NULL;
 	}
 	proxy->port = ntohs(in.sin_port);
+	if (node_ssh_is_local(address, settings)) { /* Clients reach the server by themselves. */
+		file_close(&proxy->listen_fd);
+		proxy->port = port;
+	}
 	return proxy;
 }
 

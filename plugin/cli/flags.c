@@ -291,3 +291,9 @@ const struct flag keep_flags[] = {
 	  "Prune even if the newest snapshot looks wrong: much smaller, or a lower revision" },
 	{ 0 },
 };
+
+const struct flag worker_flags[] = {
+	{ GROUP_ACTION, "workers", 0, FLAG_TEXT, OPTION(rebuild.workers), "NAME=ADDRESS,...",
+	  "If the API moves to another address, point the kubelets of these nodes to it" },
+	{ 0 },
+};

@@ -79,6 +79,7 @@ extern const struct flag run_name_flags[];   /* print the name of a run */
 extern const struct flag change_flags[];     /* change the cluster's nodes */
 extern const struct flag going_back_flags[]; /* take a cluster back in time */
 extern const struct flag restoring_flags[];  /* put a snapshot back on the nodes */
+extern const struct flag worker_flags[];     /* move the API to another address */
 extern const struct flag report_flags[];     /* write a report of the run */
 extern const struct flag trial_flags[];      /* start a snapshot as a cluster of its own */
 extern const struct flag ignore_flags[];     /* ignore the checks of command.ignorable */

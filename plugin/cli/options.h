@@ -20,7 +20,7 @@ struct profile_settings {
 	bool runs_elsewhere; /* the settings are for a job, which lacks the local files */
 	bool is_announced;   /* the user has been told already which one is used */
 
-	/* set by profile_apply() */
+	/* set by profile_apply(), which does not read a kit that is `used` already */
 	const struct tree *used; /* NULL: none */
 	struct known_cluster known;
 };
@@ -86,6 +86,7 @@ struct options {
 	const char *with;                      /* replace: "NAME=ADDRESS" of a new machine */
 	struct status_look *look;   /* repair quorum: what `recover` has just seen; or NULL */
 	const char *kubeadm_config; /* repair files, repair certs */
+	const char *data_dir;       /* repair files */
 	bool ignores_history;       /* replace */
 
 	struct {

@@ -1,4 +1,5 @@
 #include "plugin/cli/options.h"
+#include "plugin/cli/prompt.h"
 
 bool options_is_dry_run(const struct options *opts)
 {
@@ -45,6 +46,7 @@ struct options *options_link(struct options *o)
 	o->profile.is_written = text_same(o->command, "init");
 	o->profile.only_encrypts = text_same(o->command, "save") && !o->at;
 	o->profile.runs_elsewhere = text_same(o->command, "schedule");
+	o->ssh.confirm = prompt_possible() && !o->run.yes ? prompt_host_key : NULL;
 	o->ssh.hosts_are_new = text_same(o->command, "rebuild");
 	if (o->ssh.hosts_are_new) /* blank hosts have no WAL */
 		o->pitr.discover = NULL;

@@ -279,7 +279,7 @@ static int apply_profile(struct options *opts, struct arena *arena, struct err *
 
 	if (is_kit && chosen->name)
 		return err_set(err, ERR_USAGE, "--kit cannot be combined with --profile");
-	if (is_kit)
+	if (is_kit && !(profile = chosen->used))
 		profile = kit_read(
 			path, arena,
 			text_among("identity", overridden) ? &unused : &opts->keys.identities, err);

@@ -1,6 +1,7 @@
 #include "plugin/cli/prompt.h"
 
 #include "base/clock.h"
+#include "plugin/cli/output.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -48,4 +49,11 @@ int prompt_typed(const char *question, const char *expected, struct err *err)
 		return err_set(err, ERR_UNSAFE, "not confirmed: \"%.100s\" is not \"%.100s\"", line,
 			       expected);
 	return 0;
+}
+
+bool prompt_host_key(const char *host, const char *type, const char *fingerprint)
+{
+	print_notice("The host %s is not known.  Its %s key has the fingerprint %s.", host, type,
+		     fingerprint);
+	return !prompt_typed("Type yes to trust it", "yes", NO_ERR);
 }

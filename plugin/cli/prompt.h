@@ -24,3 +24,6 @@ int prompt_line(const char *question, char *out, size_t size, struct err *err);
  */
 void prompt_clock_start(void);
 uint64_t prompt_clock_at(uint64_t at);
+
+/* An ssh_confirm_fn. */
+bool prompt_host_key(const char *host, const char *type, const char *fingerprint);

@@ -14,11 +14,14 @@ struct files_settings {
 	const char *const *nodes; /* names or addresses; none: see files_plan() */
 	size_t node_count;
 	const char *kubeadm_config; /* a file; NULL: the cluster's own */
-	bool renews;
+	bool renews, moves;         /* repair certs, repair address */
+	const char *data_dir; /* on the only member's node: the data that it is to use; or NULL */
 };
 
 /* Begin with a zeroed struct. */
 struct files {
+	const struct files_settings *settings;         /* during files_plan() */
+	struct replacement moves[CLUSTER_MEMBERS_MAX]; /* by host: its old address, and the new */
 	struct discovery discovery;
 	struct saved_files saved;
 	struct file_facts *facts;                        /* by host, as they were discovered */
@@ -42,6 +45,13 @@ void files_release(struct files *files);
  * node); REMOTE (a named one cannot be read; or nothing is to be done on those that can).
  */
 int files_plan(const struct files_settings *settings, struct files *out, struct err *err);
+
+/*
+ * Parts of repair address, in files_address.c.  The first sets files->moves, changes the files, and
+ * keeps in the plan what the second needs to update etcd's peer URLs and the ConfigMaps.
+ */
+int files_plan_moves(struct files *files, struct err *err);
+int files_publish_moves(const struct plan *plan, const struct discovery *view, struct err *err);
 
 /* Prints the plan to stderr. */
 void files_show(const struct files_settings *settings, const struct files *files, bool wide);

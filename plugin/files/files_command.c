@@ -1,16 +1,24 @@
 /*
  * repair files and repair certs: repair the files of control planes, and leave etcd's data alone.
  */
+#include "cluster/fingerprints.h"
+#include "cluster/member_state.h"
 #include "plugin/cli/options.h"
 #include "plugin/files/files.h"
+#include "plugin/rebuild/rebuild.h"
 #include "plugin/restore/plan_document.h"
+#include "plugin/restore/restart_kubelets.h"
 #include "plugin/run/find_run.h"
 
 static struct files_settings read_settings(const struct options *opts)
 {
-	return (struct files_settings){ &opts->plan, opts->args, opts->arg_count,
+	return (struct files_settings){ &opts->plan,
+					opts->args,
+					opts->arg_count,
 					opts->kubeadm_config,
-					text_same(opts->command, "repair certs") };
+					text_same(opts->command, "repair certs"),
+					text_same(opts->command, "repair address"),
+					opts->data_dir };
 }
 
 static int plan_files(struct operation_ctx *c, struct err *err)
@@ -21,13 +29,24 @@ static int plan_files(struct operation_ctx *c, struct err *err)
 	if (files_plan(&settings, files, err))
 		return -1;
 	c->is_needless = !files->count;
-	return run_playbook_read(c->plan, settings.renews ? "repair-certs" : "repair-files",
+	if (settings.moves) {
+		operation_plan_profile(c, NULL); /* files_plan() has noted the nodes. */
+		plan_keep(c->plan, "workers",
+			  tree_new_string(c->plan->arena, c->opts->rebuild.workers));
+	}
+	return run_playbook_read(c->plan,
+				 settings.renews  ? "repair-certs"
+				 : settings.moves ? "repair-address"
+						  : "repair-files",
 				 &c->book, err);
 }
 
 static int check_files(struct operation_ctx *c, struct err *err)
 {
-	(void)err;
+	if (c->opts->rebuild.workers &&
+	    kubelets_call("--workers", c->opts->rebuild.workers, c->view, rebuild_check_worker,
+			  arena_strdup(c->plan->arena, pki_fingerprints_cluster_ca(c->view)), err))
+		return -1;
 	if (!c->is_needless)
 		preflight_nodes(&c->plan->ctx, c->view, &c->book, &c->checks);
 	return 0;
@@ -38,7 +57,9 @@ static void show_files(struct operation_ctx *c)
 	const struct files_settings settings = read_settings(c->opts);
 
 	if (c->is_needless)
-		print_notice("No file is missing or wrong that a pod needs: nothing was changed.");
+		print_notice("%s: nothing was changed.",
+			     settings.moves ? "No control plane of kubeadm's has lost its address"
+					    : "No file is missing or wrong that a pod needs");
 	else
 		files_show(&settings, c->own, c->opts->print.output == OUTPUT_WIDE);
 }
@@ -87,6 +108,35 @@ const struct operation files_operation = { plan_files,
 					   .end = files_end,
 					   .finish = finish_files };
 
+/* Without a quorum, only a restore can change the list of members. */
+static int finish_address(struct operation_ctx *c, struct err *err)
+{
+	struct options restore = *c->opts;
+
+	restore.command = "restore";
+	restore.args[0] = NULL;
+	restore.at = "last";
+	restore.discover.nodes = tree_string(c->plan->own, "restoreOn");
+	for (size_t i = 0; i < c->view->cluster.count; i++) /* A resume may find it done. */
+		if (member_serves(&c->view->hosts[i]))
+			restore.discover.nodes = NULL;
+	restore.run.defers_archive = true;
+	options_link(&restore)->save.keys =
+		c->opts->snapshot.keys; /* a pipe can be read only once */
+	restore.snapshot.keys = restore.save.keys;
+	if ((restore.discover.nodes && restore_run(&restore, NULL, err)) ||
+	    files_publish_moves(c->plan, c->view, err))
+		return err_status(ERR_ALARM);
+	rebuild_end(c->plan, c->view);
+	return finish_files(c, err);
+}
+
+const struct operation address_operation = { .reopen = reopen_files,
+					     .result = files_result,
+					     .end = files_end,
+					     .finish = finish_address,
+					     .must_finish = true };
+
 static int cmd_files(const struct options *opts, struct err *err)
 {
 	scoped(files) struct files files = { .count = 0 };
@@ -114,6 +164,12 @@ static const struct flag files_flags[] = {
 	{ 0 },
 };
 
+static const struct flag data_flags[] = {
+	{ GROUP_ACTION, "data-dir", 0, FLAG_TEXT, OPTION(data_dir), "DIR",
+	  "Make the only member, which has lost its data, use that in this directory of its node" },
+	{ 0 },
+};
+
 const struct command repair_files_command = {
 	.name = "repair files",
 	.old_name = "restore-files",
@@ -124,8 +180,10 @@ const struct command repair_files_command = {
 		"Finds what is missing or wrong among the PKI, the kubeconfigs, the four "
 		"manifests\n"
 		"and the encryption configuration.  Takes it from another control plane, or else\n"
-		"from the store; kubeadm makes each node's own certificates.  An encryption key\n"
-		"is added to those that are there.  etcd's data is not changed.\n"
+		"from the store; kubeadm makes each node's own certificates.  A manifest that was\n"
+		"moved away is put back, unless you name the node; without a store, kubeadm makes\n"
+		"one of which there is no copy.  An encryption key is added to those that are "
+		"there.\n"
 		"\n"
 		"The pods that need it restart, one node at a time where etcd serves.  The old\n"
 		"files are kept.  Without NODE it takes all nodes that need it.  Exits with 3 if\n"
@@ -136,7 +194,7 @@ const struct command repair_files_command = {
 		"\n"
 		"  # /etc/kubernetes/pki is gone on every node\n"
 		"  kubectl etcd-backup repair files --from s3://backups/prod --identity key.txt\n",
-	.flags = { files_flags, ssh_flags, cluster_flags, s3_flags },
+	.flags = { files_flags, data_flags, ssh_flags, cluster_flags, s3_flags },
 	.run = cmd_files,
 };
 
@@ -161,5 +219,22 @@ const struct command repair_certs_command = {
 		    "  kubectl etcd-backup repair certs --nodes "
 		    "cp-1=10.0.0.11,cp-2=10.0.0.12,cp-3=10.0.0.13\n",
 	.flags = { files_flags, ssh_flags, cluster_flags, s3_flags },
+	.run = cmd_files,
+};
+
+const struct command repair_address_command = {
+	.name = "repair address",
+	.about = "Make the cluster follow control planes whose IP address has changed",
+	.details =
+		"If a host can get its old address back, do that instead.\n"
+		"\n"
+		"Replaces the address in the manifests, kubeconfigs, kubelet's flags, "
+		"certificates,\n"
+		"peer URLs, ConfigMaps and the profile, and restarts kube-proxy.  The new one is\n"
+		"that of --nodes if the host has it, or else that of its default route.",
+	.examples = "  # The only control plane has moved\n"
+		    "  kubectl etcd-backup repair address --nodes cp-1=10.0.1.11 --workers "
+		    "w-1=10.0.1.21\n",
+	.flags = { files_flags, worker_flags, new_base_flags, ssh_flags, cluster_flags, s3_flags },
 	.run = cmd_files,
 };

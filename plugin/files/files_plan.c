@@ -1,9 +1,12 @@
 #include "plugin/files/files.h"
 
 #include "base/file.h"
+#include "cluster/database_files.h"
 #include "cluster/kubeadm_config.h"
 #include "cluster/member_state.h"
+#include "node/scripts.h"
 #include "pki/collect.h"
+#include "steps/paths.h"
 #include "steps/run_state.h"
 
 enum { READ_MS = 30 * 1000 };
@@ -66,6 +69,16 @@ static int choose_hosts(const struct files_settings *settings, struct files *f, 
 		struct host_repair *repair = &f->repairs[i];
 		f->findings[i] =
 			settings->renews ? host->expired : file_faults_text(host, f->plan.arena);
+		if (settings->data_dir && !f->findings[i])
+			f->findings[i] = "etcd does not use the cluster's data";
+		if (settings->moves)
+			f->findings[i] = !repair->wanted ? NULL
+					 : !f->moves[i].from
+						 ? "it names the old address of another host"
+						 : arena_printf(f->plan.arena,
+								"its address was %s, and is now %s",
+								f->moves[i].from, f->moves[i].to);
+		repair->data_from = settings->data_dir;
 		const char *optional =
 			settings->renews || f->findings[i] ? NULL : find_optional(host);
 		if (optional && repair->named)
@@ -147,11 +160,71 @@ static void identify_hosts(struct files *f)
 
 /* --- what they get */
 
+static const char *find_kubeadm_config(const struct files_settings *settings, struct files *f,
+				       struct err *err)
+{
+	scoped(buf) struct buf text = BUF_INIT(MANIFEST_MAX);
+	struct err not_stored = ERR_INIT;
+
+	if (settings->kubeadm_config) {
+		if (!file_read_path(settings->kubeadm_config, 0, &text))
+			return arena_strdup(f->plan.arena, buf_str(&text));
+		err_errno(err, ERR_FILE, "--kubeadm-config %s", settings->kubeadm_config);
+		return NULL;
+	}
+	const char *config = kubeadm_config_read(&f->discovery, f->facts->data_dir, err);
+	if (!config && (config = saved_files_kubeadm_config(&f->saved, &not_stored))) {
+		print_warning("kubeadm-config is taken from the store: %s", err->text);
+		*err = ERR_INIT;
+	}
+	if (config)
+		return readdress(f->plan.arena, config, f->moves, f->facts->count);
+	err_in(err, "kubeadm needs the cluster's configuration (the store: %.200s)",
+	       not_stored.text);
+	err_hint(err, "give a file with its ClusterConfiguration: --kubeadm-config FILE");
+	return NULL;
+}
+
+/* A donor that has only this manifest, as kubeadm makes it; in the arena of the host's files. */
+static const struct pki_host *ask_kubeadm(struct files *f, size_t host,
+					  const struct file_fault *fault, struct err *err)
+{
+	const struct pki_host *own = &f->facts->hosts[host].files;
+	struct pki_host *made = arena_alloc(own->arena, sizeof(*made));
+	scoped(buf) struct buf text = BUF_INIT(MANIFEST_MAX), joining = BUF_INIT(MANIFEST_MAX);
+	const char *config = find_kubeadm_config(f->settings, f, err),
+		   *members = f->repairs[host].members;
+
+	if (!config ||
+	    !(config = file_repair_kubeadm_config(own, &f->repairs[host], config, err)) ||
+	    node_run(fleet_node(f->discovery.fleet, host),
+		     argv(SH(make_manifest), fault->name, config), deadline_in(READ_MS), &text,
+		     err))
+		return NULL;
+	const bool joins =
+		text_same(fault->name, "etcd") && members && f->discovery.cluster.count > 1;
+	if (joins && static_pod_join(buf_str(&text), members, &joining, err))
+		return NULL;
+	const char *data = arena_strdup(own->arena, buf_str(joins ? &joining : &text));
+	*made = (struct pki_host){ own->arena,
+				   .files = arena_alloc(own->arena, sizeof(*made->files)),
+				   .count = 1, .api.advertise_address = f->repairs[host].address };
+	*made->files = (struct tar_entry){ .path = fault->path,
+					   .kind = TAR_FILE,
+					   .mode = 0600,
+					   .data = data,
+					   .len = strlen(data) };
+	return made;
+}
+
 static const struct pki_host *find_stored(void *arg, size_t host, const struct file_fault *fault,
 					  const char **shown, struct err *err)
 {
 	struct files *f = arg;
 
+	*shown = "kubeadm, without any patches or edits by hand";
+	if (fault->kind == FILE_MANIFEST && !f->saved.settings->store->from)
+		return ask_kubeadm(f, host, fault, err);
 	return saved_files_find(&f->saved, host, f->repairs[host].address, fault, shown, err);
 }
 
@@ -168,31 +241,6 @@ static int read_more_on_node(struct node *node, void *arg, struct err *err)
 static int read_more(void *arg, struct err *err)
 {
 	return fleet_run(((struct files *)arg)->discovery.fleet, read_more_on_node, arg, NULL, err);
-}
-
-static const char *find_kubeadm_config(const struct files_settings *settings, struct files *f,
-				       struct err *err)
-{
-	scoped(buf) struct buf text = BUF_INIT(MANIFEST_MAX);
-	struct err not_stored = ERR_INIT;
-
-	if (settings->kubeadm_config) {
-		if (!file_read_path(settings->kubeadm_config, 0, &text))
-			return arena_strdup(f->plan.arena, buf_str(&text));
-		err_errno(err, ERR_FILE, "--kubeadm-config %s", settings->kubeadm_config);
-		return NULL;
-	}
-	const char *config = kubeadm_config_read(&f->discovery, err);
-	if (!config && (config = saved_files_kubeadm_config(&f->saved, &not_stored))) {
-		print_warning("kubeadm-config is taken from the store: %s", err->text);
-		*err = ERR_INIT;
-	}
-	if (config)
-		return config;
-	err_in(err, "kubeadm needs the cluster's configuration (the store: %.200s)",
-	       not_stored.text);
-	err_hint(err, "give a file with its ClusterConfiguration: --kubeadm-config FILE");
-	return NULL;
 }
 
 /* A quorum that lacks kubeadm's objects must not be restarted at once, either. */
@@ -285,6 +333,7 @@ static int finish_hosts(const struct files_settings *settings, struct files *f, 
 		f->repairs[i].downtime = !at_once && !others_have_quorum(f, i, true) &&
 					 (settings->renews || host->expired ||
 					  tree_get(f->repairs[i].changes, MANIFESTS "/etcd.yaml"));
+		f->repairs[i].downtime |= at_once && (settings->data_dir || f->moves[i].from);
 		if (file_repair_finish(&host->files, &f->repairs[i], config, at_once, err))
 			return err_in(err, "%s", host->files.name);
 		note_restarts(f, i, at_once);
@@ -339,6 +388,39 @@ static void begin_run(struct files *f)
 	plan_keep(&f->plan, "lostKey", tree_new_string(f->plan.arena, any_lost_key(f)));
 }
 
+/* Only a restore may replace a cluster's data, because it bumps the revisions. */
+static int check_is_vacant(struct files *f, const char *data_dir, struct err *err)
+{
+	struct node *node = fleet_node(f->discovery.fleet, 0);
+	scoped(mem) char *path = path_database(data_dir);
+	struct err why = ERR_INIT;
+	bool exists;
+
+	if (node_exists(node, path, deadline_in(READ_MS), &exists, err))
+		return -1;
+	if (!exists || text_same(data_dir, f->settings->data_dir) ||
+	    (database_files_check(node, data_dir, &why) && why.code == ERR_UNSAFE))
+		return 0;
+	err_set(err, ERR_UNSAFE, "etcd's own directory %s %s%s", data_dir,
+		why.code ? "cannot be checked: " : "has the data of a cluster", why.text);
+	return err_hint(err, "to keep that, name it in --data-dir.  To go back in time, make a "
+			     "snapshot with save --database, and restore that");
+}
+
+static int check_data_dir(struct files *f, struct err *err)
+{
+	const struct discovery *d = &f->discovery;
+	const char *from = f->settings->data_dir;
+
+	if (cluster_host_count(&d->cluster) != 1 || d->missing_count || !path_is_plain(from))
+		return err_set(
+			err, ERR_USAGE,
+			"--data-dir needs an absolute path, and a cluster of one control plane");
+	return database_files_check(fleet_node(d->fleet, 0), from, err)
+		       ? err_in(err, "--data-dir %s", from)
+		       : 0;
+}
+
 int files_plan(const struct files_settings *settings, struct files *f, struct err *err)
 {
 	const struct discover_settings *discover_by = settings->plan->discover;
@@ -352,8 +434,10 @@ int files_plan(const struct files_settings *settings, struct files *f, struct er
 		return -1;
 	f->saved = (struct saved_files){ settings->plan->snapshot, discover_by->known, .d = d };
 	saved_files_open(&f->saved);
-	f->saved.facts = f->facts = file_facts_read(d, &f->saved.catalog);
-	if (choose_hosts(settings, f, err))
+	f->saved.facts = f->facts = file_facts_read(d, &f->saved.catalog, settings->data_dir);
+	f->settings = settings;
+	if ((settings->data_dir && check_data_dir(f, err)) ||
+	    (settings->moves && files_plan_moves(f, err)) || choose_hosts(settings, f, err))
 		return -1;
 	if (!f->count)
 		return 0;
@@ -362,6 +446,8 @@ int files_plan(const struct files_settings *settings, struct files *f, struct er
 			      : file_repair_restore(f->facts, &sources, f->repairs, err)) ||
 	    (any_lost_key(f) && fleet_run(d->fleet, check_lost_key, f, NULL, err)) ||
 	    finish_hosts(settings, f, err))
+		return -1;
+	if (settings->data_dir && check_is_vacant(f, f->repairs[0].data_before, err))
 		return -1;
 	begin_run(f);
 	return 0;

@@ -64,9 +64,18 @@ static void show_host(const struct files *f, size_t index, bool wide)
 
 void files_show(const struct files_settings *settings, const struct files *f, bool wide)
 {
-	print_notice("This %s on %zu node%s of cluster \"%s\".  etcd's data is not changed.",
-		     settings->renews ? "renews the certificates" : "puts files back", f->count,
-		     f->count == 1 ? "" : "s", f->discovery.cluster.name);
+	print_notice(
+		"This %s on %zu node%s of cluster \"%s\".  %s",
+		settings->renews  ? "renews the certificates"
+		: settings->moves ? "replaces the old addresses"
+				  : "puts files back",
+		f->count, f->count == 1 ? "" : "s", f->discovery.cluster.name,
+		settings->data_dir
+			? arena_printf(f->plan.arena,
+				       "etcd gets the data in %s, in place of what it serves now.",
+				       settings->data_dir)
+		: settings->moves ? "No data is lost."
+				  : "etcd's data is not changed.");
 	for (size_t k = 0; k < f->count; k++)
 		show_host(f, f->hosts[k], wide);
 	print_notice("The run:");
@@ -77,6 +86,13 @@ void files_show(const struct files_settings *settings, const struct files *f, bo
 		print_plan_line("one by one", "%s", f->in_turn);
 	if (f->breaks_quorum)
 		print_plan_line("downtime", "etcd may have no quorum while a member restarts");
+	if (tree_get(f->plan.own, "restoreOn"))
+		print_plan_line("then",
+				"restore --at last, because the members cannot find each other");
+	if (settings->moves)
+		print_plan_line("at the end",
+				"etcd's peer URLs, the ConfigMaps and kube-proxy follow.  Load "
+				"balancers, DNS, and other static pods are left to you");
 	print_plan_line("old files", "are kept on each node, in " RUNS "/%s", f->plan.ctx.run);
 	print_plan_line("on failure", "until the pods restart, the old files are put back");
 }

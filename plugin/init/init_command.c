@@ -5,8 +5,10 @@
 #include "base/file.h"
 #include "cluster/cluster_uid.h"
 #include "cluster/fingerprints.h"
+#include "cluster/job_image.h"
 #include "pki/pki_host.h"
 #include "plugin/cli/kit.h"
+#include "plugin/cli/version.h"
 #include "plugin/init/init.h"
 #include "plugin/schedule/apply.h"
 #include "snapshot/age/age_keyfile.h"
@@ -44,7 +46,7 @@ struct init {
 	enum way way;
 	const char *units, *why_units; /* their directory, and why there is no CronJob */
 	struct schedule schedule;
-	struct buf manifest;
+	struct buf manifest, image; /* the second is the archive of --image, or empty */
 	struct init_jobs jobs;
 };
 
@@ -52,6 +54,7 @@ static void init_scoped(struct init *init)
 {
 	kube_free(init->jobs.kube);
 	buf_scoped(&init->manifest);
+	buf_scoped(&init->image);
 	catalog_release(&init->store.catalog);
 	discovery_release(&init->found);
 	snapshot_keys_release(&init->opts.keys);
@@ -92,6 +95,12 @@ static int read_flags(struct init *init, struct err *err)
 	if (skips(init, "retention") && has_snapshot_rules(o->prune))
 		return err_set(err, ERR_USAGE,
 			       "--skip retention cannot be combined with a --keep rule");
+	if (o->image && text_ends(o->image, ".tar")) {
+		if (file_read_path(o->image, 0, &init->image))
+			return err_errno(err, ERR_FILE, "--image %s", o->image);
+		if (!(o->image = job_image_name(&init->image, init->arena, err)))
+			return err_in(err, "--image");
+	}
 	o->store.to = o->store.from = file_absolute(init->arena, o->args[0]);
 	o->args[0] = NULL;
 	o->arg_count = 0;
@@ -284,6 +293,8 @@ static int choose_way(struct init *init, bool *has_rules, struct err *err)
 	if (has_api &&
 	    (!(init->jobs.kube = kube_new(&o->kube, err)) || follow_cronjob(init, has_rules, err)))
 		return -1;
+	if (has_api && !o->image)
+		o->image = RELEASE_IMAGE;
 	init->why_units = !is_reachable ? "a job in the cluster cannot reach this kind of store"
 			  : !o->image   ? "there is no --image for a job in the cluster"
 					: NULL;
@@ -414,6 +425,8 @@ static void show_schedule(const struct init *init)
 	else
 		print_plan_line("schedule", "at \"%s\", by the CronJob %s/%s with the image %s",
 				s->cron, s->namespace, s->name, s->image);
+	if (init->image.len && init->way != WAY_UNITS)
+		print_plan_line("image", "load it onto the control planes");
 	print_plan_line("WAL",
 			s->ships_wal ? "archived, for point-in-time recovery" : "not archived");
 	for (size_t i = 0; i < s->keep.count; i++)
@@ -514,6 +527,9 @@ static int install_schedule(struct init *init, struct err *err)
 
 	if (init->way == WAY_UNITS)
 		return init_units_write(&init->schedule, init->units, err);
+	if (init->image.len && init->way != WAY_SKIPPED &&
+	    job_image_load(&init->found, &init->image, err))
+		return -1;
 	if (init->way != WAY_APPLIED)
 		return 0;
 	if (init_jobs_apply(&init->jobs, err))
@@ -632,7 +648,8 @@ static int cmd_init(const struct options *opts, struct err *err)
 						    .locks_itself = true };
 	scoped(init) struct init init = { .arena = arena_new(),
 					  .opts = *opts,
-					  .manifest = BUF_INIT(MANIFEST_TEXT_MAX) };
+					  .manifest = BUF_INIT(MANIFEST_TEXT_MAX),
+					  .image = BUF_INIT(JOB_IMAGE_MAX) };
 	struct operation_ctx c = { opts, &init.found, .own = &init };
 
 	return read_flags(&init, err) ? -1 : operation_run(&operation, &c, err);
@@ -676,7 +693,7 @@ const struct command init_command = {
 		"It waits for their first snapshot and segment, and drills from the store.\n"
 		"\n"
 		"Without a --keep rule it keeps 7 daily, 4 weekly and 6 monthly snapshots.\n"
-		"Without --image, or for a directory or SFTP, it writes systemd units instead\n"
+		"Without an image, or for a directory or SFTP, it writes systemd units instead\n"
 		"of the jobs, and exits with status 3.  Run again, it changes only what differs.",
 	.examples = "  # Set up everything\n"
 		    "  kubectl etcd-backup init s3://backups/prod --image etcd-backup:1.0\n"

@@ -99,6 +99,8 @@ static struct tree *database_tree(struct arena *arena, const struct inspection *
 	tree_set_string(arena, map, "storageVersion", text_or_null(f->storage_version));
 	tree_set_number(arena, map, "leases", f->leases);
 	tree_set_bool(arena, map, "auth", f->auth);
+	if (*f->salvaged_at)
+		tree_set_string(arena, map, "salvagedAt", f->salvaged_at);
 	tree_set_string(arena, map, "unlistedMembers", in->unlisted);
 	tree_set_number(arena, alarms, "count", f->alarms);
 	tree_set_string(arena, alarms, "message", f->alarm_names);
@@ -221,6 +223,7 @@ static void print_database(struct arena *arena, const struct inspection *in)
 		{ "storage version", .key = "storageVersion", .none = "before 3.6" },
 		{ "leases", .key = "leases" },
 		{ "auth", .key = "authText" },
+		{ "SALVAGED", .key = "salvagedAt" },
 		{ "alarms", .key = "alarmText", .none = "none" },
 		{ 0 },
 	};

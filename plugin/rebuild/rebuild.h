@@ -103,3 +103,6 @@ void rebuild_show(const struct rebuild *rebuild, const struct plan *plan,
  * the kubeconfig.  What fails here is a warning, with the way by hand.
  */
 void rebuild_end(const struct plan *plan, const struct discovery *discovery);
+
+/* For kubelets_call().  -1 (UNSAFE): its CA is not among the fingerprints in the argument. */
+node_fn rebuild_check_worker;

@@ -112,8 +112,6 @@ static const struct flag rebuild_flags[] = {
 	{ GROUP_ACTION, "rehearsal", 0, FLAG_BOOL, OPTION(rebuild.is_rehearsal), NULL,
 	  "Make only a copy: it runs no job of schedule, and never writes to a store or prunes "
 	  "one" },
-	{ GROUP_ACTION, "workers", 0, FLAG_TEXT, OPTION(rebuild.workers), "NAME=ADDRESS,...",
-	  "If the API moves to another address, point the kubelets of these nodes to it" },
 	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "wide|json|yaml|name",
 	  "wide: more detail; json, yaml: the plan of --dry-run; name: only the run's name" },
 	{ 0 },
@@ -140,8 +138,9 @@ const struct command rebuild_command = {
 		    "  # From a snapshot of etcdctl, and a copy of /etc/kubernetes\n"
 		    "  kubectl etcd-backup rebuild snapshot.db --pki ./kubernetes --nodes "
 		    "cp-a=10.0.1.11\n",
-	.flags = { rebuild_flags, ignore_flags, pitr_flags, restoring_flags, snapshot_flags,
-		   skip_hash_flags, report_flags, ssh_flags, cluster_flags, s3_flags },
+	.flags = { rebuild_flags, worker_flags, ignore_flags, pitr_flags, restoring_flags,
+		   snapshot_flags, skip_hash_flags, report_flags, ssh_flags, cluster_flags,
+		   s3_flags },
 	.ignorable = { "signature", "alarms", "version", "encryption", "pki", "pods" },
 	.run = cmd_rebuild,
 };

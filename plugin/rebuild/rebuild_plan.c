@@ -225,9 +225,8 @@ static int check_api_is_gone(const struct kube_settings *settings, struct err *e
 			"while one is left, do not rebuild: kubectl etcd-backup help disaster");
 }
 
-static int check_worker(struct node *node, void *arg, struct err *err)
+int rebuild_check_worker(struct node *node, void *cluster_ca, struct err *err)
 {
-	const struct rebuild *r = arg;
 	const uint64_t deadline = deadline_in(LOGIN_MS);
 	scoped(buf) struct buf pem = BUF_INIT(PEM_MAX);
 	char found[FINGERPRINTS_SIZE];
@@ -235,8 +234,8 @@ static int check_worker(struct node *node, void *arg, struct err *err)
 	if (node_open(node, deadline, err) ||
 	    node_read(node, "/etc/kubernetes/pki/ca.crt", deadline, &pem, err))
 		return -1;
-	if (!certificate_fingerprints(buf_str(&pem), pem.len, found) &&
-	    certificate_fingerprints_share(found, r->archive.cluster_ca))
+	if (!certificate_fingerprints(buf_str(&pem), pem.len, found) && cluster_ca &&
+	    certificate_fingerprints_share(found, cluster_ca))
 		return 0;
 	return err_set(err, ERR_UNSAFE, "it belongs to another cluster: its CA differs");
 }
@@ -251,7 +250,8 @@ void rebuild_check(const struct rebuild_settings *settings, struct rebuild *r, s
 		preflight_add(checks, "old-api", &api);
 	}
 	if (settings->workers) {
-		kubelets_call("--workers", settings->workers, d, check_worker, r, &workers);
+		kubelets_call("--workers", settings->workers, d, rebuild_check_worker,
+			      arena_strdup(plan->arena, r->archive.cluster_ca), &workers);
 		preflight_add(checks, "workers", &workers);
 	}
 	preflight_nodes(&plan->ctx, d, book, checks);

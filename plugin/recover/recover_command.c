@@ -3,6 +3,7 @@
  * A remedy is a command line.  It is parsed and run as if it had been typed, so that what this
  * command shows is what it does, and each repair has its own checks, plan and question.
  */
+#include "base/file.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/profile.h"
 #include "plugin/cli/prompt.h"
@@ -30,10 +31,12 @@ struct recover {
 	size_t gone_count;
 	struct tree *tried;                /* a map with a key for each remedy that has run */
 	struct tree *repairs;              /* a list of their commands */
+	const char *file;                  /* --from, if that is a snapshot and no store */
 	const char *cluster;               /* its name; NULL: no look has succeeded */
 	struct tree *findings, *unchecked; /* of the last look, for the document */
-	bool lacks_objects; /* an undelete has not brought back all, which no later look can see */
-	const char *checks; /* what the last look has found to work; NULL: not everything */
+	/* What a repair has left undone that no later look can see, as a clause; NULL: nothing. */
+	const char *shortfall;
+	const char *checks;   /* what the last look has found to work; NULL: not everything */
 	uint64_t waits_until; /* now_ms(); 0: nothing is waited for */
 };
 
@@ -42,6 +45,7 @@ struct repair {
 	const char *words[COMMAND_WORDS_MAX], *text, *key;
 	size_t count;
 	const char *node, *nodes_after;
+	bool has_last_resort; /* if it changes nothing, a salvage is offered */
 	/* kept only for a repair that would make the same diagnosis again */
 	struct status_look look;
 };
@@ -74,7 +78,7 @@ static int read_hosts(struct recover *r, struct err *err)
 
 static int tell_of_new_hosts(const struct recover *r, struct err *err)
 {
-	if (err->code == ERR_HOSTKEY && r->opts->discover.nodes)
+	if (err->code == ERR_HOSTKEY && err->cause != CAUSE_MISSING && r->opts->discover.nodes)
 		print_notice(
 			"If these hosts were installed anew, and all control planes are gone: %s",
 			options_hand_on_text(
@@ -83,7 +87,7 @@ static int tell_of_new_hosts(const struct recover *r, struct err *err)
 	return -1;
 }
 
-/* Reads a command line as main() does.  The keys are ours, for a pipe can be read only once. */
+/* Reads a command line as main() does.  Kit and keys are ours, for a pipe can be read only once. */
 static int parse_command(const struct recover *r, const char *const words[], struct options *out,
 			 struct err *err)
 {
@@ -95,6 +99,8 @@ static int parse_command(const struct recover *r, const char *const words[], str
 	int failed = options_parse(count, copy, out, err);
 	out->profile.is_announced = true;
 	out->run.defers_archive = true;
+	if (out->profile.kit)
+		out->profile.used = r->opts->profile.used;
 	failed = failed || profile_apply(out, r->arena, err);
 	snapshot_keys_release(&out->keys);
 	out->save.keys = out->snapshot.keys = r->opts->snapshot.keys;
@@ -116,7 +122,8 @@ static int look_at_cluster(struct recover *r, struct without_settings *without,
 			   struct status_look *look, struct err *err)
 {
 	struct discover_settings access = r->access->discover;
-	struct status_settings settings = { &access, &r->access->store, .nodes = r->nodes };
+	struct status_settings settings = { &access, &r->access->store, .nodes = r->nodes,
+					    .file = r->file };
 	struct diagnosis *found = &look->status.diagnosis;
 
 	for (size_t i = 0; i < r->gone_count && i < TEXTS_MAX; i++) {
@@ -236,11 +243,10 @@ static int check_it_works(struct recover *r, const struct status *s, struct err 
 		err_set(err, ERR_ALARM, "etcd serves, but none of these hosts has an API server");
 		return err_hint(err, "add the control planes to --nodes");
 	}
-	if (r->lacks_objects) {
-		err_set(err, ERR_ALARM,
-			"etcd and the API servers work, but not all that was deleted is back");
+	if (r->shortfall) {
+		err_set(err, ERR_ALARM, "etcd and the API servers work, but %s", r->shortfall);
 		return err_hint(err,
-				"undelete has said above what is missing; kubectl etcd-backup "
+				"the repair has said above what is missing; kubectl etcd-backup "
 				"diff SNAPSHOT --live shows what differs from an older snapshot");
 	}
 	if (s->unchecked.count) {
@@ -293,6 +299,8 @@ static void keep_repair(struct recover *r, const struct finding *f, struct repai
 	for (size_t i = 0; i < out->count; i++)
 		out->words[i] = arena_strdup(r->arena, out->words[i]);
 	out->text = f->command;
+	const struct diagnosis *all = &out->look.status.diagnosis;
+	out->has_last_resort = f + 1 < all->findings + all->count && f[1].kind == FINDING_DATABASE;
 	out->key = remedy_key(r->arena, f);
 	out->node = arena_strdup(r->arena, f->node);
 	out->nodes_after = arena_strdup(r->arena, f->nodes_after);
@@ -415,12 +423,24 @@ static int repair_all(struct recover *r, struct err *err)
 				return -1;
 			continue;
 		}
+		if (repair.has_last_resort && status == err_status(err->code) &&
+		    (err->code == ERR_UNSAFE || err->code == ERR_CORRUPT ||
+		     (status == 1 && err->cause == CAUSE_MISSING))) {
+			print_error(err);
+			*err = ERR_INIT;
+			tree_set_bool(r->arena, r->tried, repair.key, true);
+			continue;
+		}
 		if (status && status != err_status(ERR_ALARM))
 			return status;
 		if (status && err->code) /* it is done, and the next look shows what is left */
 			print_warning("%s%s%s", err->text, err->hint[0] ? "; " : "", err->hint);
-		r->lacks_objects |= status && err->cause == CAUSE_MISSING &&
-				    strncmp(repair.key, "undelete ", strlen("undelete ")) == 0;
+		if (status && err->cause == CAUSE_MISSING && text_same(repair.words[1], "undelete"))
+			r->shortfall = "not all that was deleted is back";
+		if (status && strstr(repair.key, "repair database"))
+			r->shortfall = "the salvaged data is not proved to be complete";
+		if (status && strstr(repair.key, "repair address"))
+			return status;
 		*err = ERR_INIT;
 		note_repair(r, &repair);
 		/* after its point of no return a run finishes in spite of a signal */
@@ -434,20 +454,37 @@ static int repair_all(struct recover *r, struct err *err)
 	}
 }
 
-static int cmd_recover(const struct options *opts, struct err *err)
+/* If --from is a file, this takes it out of the options, so that no repair takes it for a store. */
+static const char *take_file(struct options *opts)
 {
+	const char *file = opts->store.from;
+	struct stat st;
+	size_t kept = 0;
+
+	if (!file || stat(file, &st) || !S_ISREG(st.st_mode))
+		return NULL;
+	for (size_t i = 0; i < opts->typed_count; i++)
+		if (!text_same(opts->typed[i].flag->name, "from"))
+			opts->typed[kept++] = opts->typed[i];
+	opts->typed_count = kept;
+	opts->store.from = NULL;
+	opts->discover.store = &opts->store;
+	return file;
+}
+
+static int cmd_recover(const struct options *typed, struct err *err)
+{
+	struct options copy = *typed, *opts = &copy;
 	scoped(arena) struct arena *arena = arena_new();
 	struct recover r = { .opts = opts,
 			     .access = opts,
 			     .arena = arena,
+			     .file = file_absolute(arena, take_file(opts)),
 			     .tried = tree_map(arena),
 			     .repairs = tree_list(arena) };
 	struct err unprinted =
 		ERR_INIT; /* once a node is changed, the status is about the cluster */
-	struct stat kit;
 
-	if (opts->profile.kit && !stat(opts->profile.kit, &kit) && !S_ISREG(kit.st_mode))
-		return err_set(err, ERR_USAGE, "--kit must be a file: each repair reads it again");
 	if (read_hosts(&r, err))
 		return -1;
 	int status = repair_all(&r, err);
@@ -491,7 +528,10 @@ const struct command recover_command = {
 		"\n"
 		"When in doubt it shows the evidence, and changes nothing.  It never restores\n"
 		"a cluster whose quorum serves its data.  It exits with 0 only if the cluster\n"
-		"works.",
+		"works, or if a dry run has found a repair.\n"
+		"\n"
+		"It needs no backup.  As root on a control plane it needs no flag, and no SSH to\n"
+		"that node.  --from also takes the file of one snapshot, such as etcdctl's.",
 	.examples = "  # After init, no flag is needed\n"
 		    "  kubectl etcd-backup recover\n"
 		    "\n"

@@ -108,14 +108,19 @@ int plan_open_kept(const struct plan_settings *settings, struct plan *plan,
 		return -1;
 	plan->back.changes_version = !text_same(version_now, api->version);
 	if (kept_data_snapshot(discovery, run, &scratch, &plan->snapshot, err) ||
-	    plan_read_keys(plan, err) || read_snapshot(settings, plan, err))
+	    plan_open_made(settings, plan, err))
 		return err->code != ERR_CORRUPT
 			       ? -1
 			       : err_hint(err,
 					  "restore to a point before that run instead: kubectl "
 					  "etcd-backup restore --at TIME");
-	plan->ctx.snapshot_path = plan->snapshot.path;
 	return 0;
+}
+
+int plan_open_made(const struct plan_settings *settings, struct plan *plan, struct err *err)
+{
+	plan->ctx.snapshot_path = plan->snapshot.path;
+	return plan_read_keys(plan, err) ? -1 : read_snapshot(settings, plan, err);
 }
 
 int plan_read_keys(struct plan *plan, struct err *err)

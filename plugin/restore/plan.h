@@ -97,6 +97,9 @@ int plan_read_keys(struct plan *plan, struct err *err);
 int plan_open_kept(const struct plan_settings *settings, struct plan *plan,
 		   struct discovery *discovery, struct err *err);
 
+/* The same for a plan->snapshot that the caller has made. */
+int plan_open_made(const struct plan_settings *settings, struct plan *plan, struct err *err);
+
 /* The snapshot's metadata; NULL: there is none. */
 static inline const struct metadata *plan_metadata(const struct plan *plan)
 {

@@ -1,5 +1,6 @@
 #include "plugin/run/operation.h"
 
+#include "cluster/job_image.h"
 #include "cluster/member_state.h"
 #include "plugin/archive/archive.h"
 #include "plugin/cli/profile.h"
@@ -10,18 +11,26 @@
 enum { LOCK_MS = 30 * 1000 };
 
 extern const struct operation restore_operation, rollback_operation, rebuild_operation,
-	replace_operation, quorum_operation, files_operation, clean_operation, drill_operation;
+	replace_operation, quorum_operation, files_operation, address_operation, salvage_operation,
+	clean_operation, drill_operation;
 
 const struct operation *operation_find(const char *playbook)
 {
 	static const struct {
 		const char *playbook;
 		const struct operation *operation;
-	} all[] = { { "rollback", &rollback_operation },   { "rebuild", &rebuild_operation },
-		    { "repair-node", &replace_operation }, { "repair-blank", &replace_operation },
-		    { "repair-files", &files_operation },  { "repair-certs", &files_operation },
-		    { "drill", &drill_operation },         { "browse", &drill_operation },
-		    { "clean", &clean_operation },         { "repair-quorum", &quorum_operation } };
+	} all[] = { { "rollback", &rollback_operation },
+		    { "rebuild", &rebuild_operation },
+		    { "repair-node", &replace_operation },
+		    { "repair-blank", &replace_operation },
+		    { "repair-files", &files_operation },
+		    { "repair-certs", &files_operation },
+		    { "drill", &drill_operation },
+		    { "browse", &drill_operation },
+		    { "clean", &clean_operation },
+		    { "repair-quorum", &quorum_operation },
+		    { "repair-address", &address_operation },
+		    { "repair-database", &salvage_operation } };
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
 		if (text_same(all[i].playbook, playbook))
@@ -217,7 +226,17 @@ int operation_finish(struct operation_ctx *c, int status, struct err *err)
 		fleet_release_signals(c->view->fleet);
 	if (!status && !plan->ctx.quorum_lost && plan->operation->finish)
 		status = plan->operation->finish(c, err);
-	if (journal) /* without this line, a resume only does the same again */
+	if (!status && plan->peers && plan->type.on_blank_hosts &&
+	    job_image_pass_on(plan->peers, c->view, err)) {
+		err_hint(err, "the node has joined.  To load the image, run init again");
+		status = err_status(ERR_ALARM);
+	}
+	if (status && plan->operation->must_finish)
+		print_notice("The repair is not complete.  When the error is solved: kubectl "
+			     "etcd-backup resume %s --nodes %s",
+			     plan->ctx.run, hosts_to_ask(c));
+	/* Without this line, a resume only does the same again. */
+	if (journal && !(status && plan->operation->must_finish))
 		journal_add(journal, "finish", NULL, NULL, NULL, NO_ERR);
 	journal_free(journal);
 	if (!status)

@@ -55,6 +55,7 @@ struct operation {
 		    const struct discovery *view);
 	/* Comes next, if all has gone well. */
 	int (*finish)(struct operation_ctx *c, struct err *err);
+	bool must_finish; /* until it has succeeded, a resume calls it again */
 	/*
 	 * Comes after that, and changes nothing, so the user may end it.  Returns the exit status.
 	 */

@@ -5,7 +5,7 @@
 
 #include <ctype.h>
 
-enum { REQUEST_MS = 30 * 1000, OBJECT_MAX = 256 * 1024 };
+enum { REQUEST_MS = 30 * 1000, OBJECT_MAX = 2 * 1024 * 1024 };
 
 const struct tree *manifest_read(struct arena *arena, const char *text, struct err *err)
 {

@@ -11,7 +11,8 @@
 
 #define MANIFEST_S3_CA "/s3-ca/ca.crt" /* where the pods have schedule.s3_ca */
 
-enum { MANIFEST_TEXT_MAX = 512 * 1024, MANIFEST_S3_CA_MAX = 64 * 1024 };
+/* A ConfigMap holds 1 MiB, and a system's bundle of CAs has some 250 KiB. */
+enum { MANIFEST_TEXT_MAX = 4 * 1024 * 1024, MANIFEST_S3_CA_MAX = 1000 * 1000 };
 
 struct schedule {
 	const char *namespace, *name;

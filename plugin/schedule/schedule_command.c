@@ -2,6 +2,7 @@
  * schedule: prints what makes regular saves: a CronJob, or systemd units.
  */
 #include "plugin/cli/options.h"
+#include "plugin/cli/version.h"
 #include "plugin/schedule/apply.h"
 #include "plugin/schedule/manifest.h"
 #include "plugin/schedule/times.h"
@@ -27,6 +28,11 @@ static void add_flags(struct template_value *value, struct arena *arena, const s
 	}
 }
 
+static const char *image_of(const struct options *opts)
+{
+	return opts->image ? opts->image : RELEASE_IMAGE;
+}
+
 static int check_flags(const struct options *opts, struct err *err)
 {
 	if (opts->systemd && (!opts->store.to || !strstr(opts->store.to, "://")))
@@ -42,6 +48,8 @@ static int check_flags(const struct options *opts, struct err *err)
 			       "--systemd takes only --to, --every, --time-of-day, --time-zone, "
 			       "--keep rules, --archive, --cluster, --encrypt-to and the S3 flags; "
 			       "set the rest in /etc/etcd-backup/env");
+	if (opts->image && text_ends(opts->image, ".tar"))
+		return err_set(err, ERR_USAGE, "only init loads an archive: give --image a name");
 	if (opts->store.version_at)
 		return err_set(err, ERR_USAGE, "schedule cannot be combined with --s3-version-at");
 	if (opts->print.output != OUTPUT_TABLE && opts->systemd)
@@ -51,7 +59,7 @@ static int check_flags(const struct options *opts, struct err *err)
 			       "schedule needs --to s3://bucket/prefix or "
 			       "azure://container/prefix; for other stores, use "
 			       "--systemd on a machine outside the cluster");
-	if (!opts->systemd && !opts->image)
+	if (!opts->systemd && !image_of(opts))
 		return err_set(err, ERR_USAGE,
 			       "schedule needs --image NAME, an image of this program in your "
 			       "registry; build it with `make image`");
@@ -102,7 +110,7 @@ int schedule_options_read(const struct options *opts, struct arena *arena, struc
 		.push_metrics = opts->monitoring.push_metrics,
 		.ships_wal = opts->ships_wal,
 		.save = &opts->save,
-		.image = opts->image,
+		.image = image_of(opts),
 		.secret = opts->secret ? opts->secret : "etcd-backup",
 		.s3_role = opts->s3_role,
 		.drill_cron =
@@ -167,7 +175,8 @@ const struct flag job_flags[] = {
 	{ GROUP_ACTION, "time-zone", 0, FLAG_TEXT, OPTION(time_zone), "Europe/Berlin",
 	  "Time zone of the schedule (default: kube-controller-manager's, usually UTC)" },
 	{ GROUP_ACTION, "image", 0, FLAG_TEXT, OPTION(image), "NAME",
-	  "Container image of this program" },
+	  "Container image of this program (default in a release: its own); init also takes "
+	  "FILE.tar, and loads it onto the control planes" },
 	{ GROUP_ACTION, "drill", 0, FLAG_TEXT, OPTION(drill_cron), "weekly",
 	  "Also drill the newest snapshot in a pod: weekly (Mondays), or a cron expression" },
 	{ GROUP_ACTION, "namespace", 'n', FLAG_TEXT, OPTION(namespace_), "etcd-backup",

@@ -240,6 +240,55 @@ static bool find_disks_and_clocks(struct rules *r)
 	return stops;
 }
 
+static bool is_newer_than_store(const struct rules *r, const struct database_file *file)
+{
+	return file->written_at > r->facts->stored_until &&
+	       file->revision >= r->facts->stored_revision;
+}
+
+/* A restore by hand has stopped half-way.  Several members would need the same choice. */
+static bool find_moved_data(struct rules *r)
+{
+	static const char below[] = "/member/snap/db";
+	const struct host_facts *h = r->facts->hosts;
+	const char *path = h->data.aside.path;
+
+	if (r->facts->count != 1 || !is_in(h, STATE(EMPTIED) | STATE(UNKNOWN)) || h->data.is_unit ||
+	    !path || (h->member == MEMBER_UNKNOWN && h->files.source) || !text_ends(path, below) ||
+	    !is_newer_than_store(r, &h->data.aside))
+		return false;
+	const char *directory = arena_strndup(r->arena, path, strlen(path) - strlen(below));
+	struct finding *f =
+		add_with_members(r, FINDING_DATA, "etcd does not use the data that is on its node");
+	for (const struct tree *at = h->data.all_aside->first; at; at = at->next)
+		add_evidence(r, f, h, at->text);
+	offer(r, f, WORDS("repair", "files", "--data-dir", directory), NULL,
+	      "etcd starts on the data with the highest revision, and on its WAL.  No directory is "
+	      "deleted.");
+	f->risk = "somebody may be restoring by hand, or want another of these databases.  What "
+		  "the API has stored since etcd lost its data is not carried over";
+	return true;
+}
+
+static bool find_new_addresses(struct rules *r)
+{
+	struct finding *f = NULL;
+
+	EACH_HOST(h, r) {
+		if (failed_layer(h) != LAYER_ADDRESS || h->data.is_unit || !h->has_api)
+			continue;
+		f = f ? f : add(r, FINDING_START, NULL, "a control plane has lost its IP address");
+		add_evidence(r, f, h, h->layers[LAYER_ADDRESS].evidence);
+	}
+	if (!f)
+		return false;
+	offer(r, f, WORDS("repair", "address"), NULL,
+	      "First try to give the host its old address back: then nothing needs a repair.  "
+	      "Otherwise files, certificates and ConfigMaps get the new one.");
+	f->risk = "the new address may not last, and all that knows the old one must follow";
+	return true;
+}
+
 /* Without its files a member cannot even be asked. */
 static bool find_files(struct rules *r)
 {
@@ -327,7 +376,7 @@ static bool find_start_faults(struct rules *r)
 static const char *advise_store(const struct rules *r)
 {
 	if (!r->facts->store)
-		return "name the store that has the snapshots: --from URL";
+		return "name the store that has the snapshots, or the file of one: --from URL";
 	return r->facts->store_fault ? TEXT(r, "bring the store back: %s", r->facts->store_fault)
 				     : NULL;
 }
@@ -493,7 +542,7 @@ static const struct host_facts *add_search(struct rules *r, struct finding *f)
 					  h->data.directory, file->path,
 					  (unsigned long long)file->revision,
 					  TIME_TEXT(file->written_at)));
-		if (file->path && (!newest || file->written_at > newest->data.aside.written_at))
+		if (file->path && (!newest || file->revision > newest->data.aside.revision))
 			newest = h;
 	}
 	return newest;
@@ -509,6 +558,41 @@ static void advise_found_database(struct rules *r, struct finding *f, const stru
 			 host->name, host->data.aside.path, r->out->nodes, r->out->nodes);
 }
 
+/* Whether members have a database, and none of these is sound. */
+static bool are_databases_damaged(const struct rules *r)
+{
+	bool any = false;
+
+	EACH_HOST(h, r) {
+		if (h->data.has_database ||
+		    (!h->data.damage && is_in(h, IS_VOTER & ~(IS_VACANT | STATE(EMPTIED)))))
+			return false;
+		any |= h->data.damage != NULL;
+	}
+	return any;
+}
+
+static void offer_salvage(struct rules *r)
+{
+	const char *words[REMEDY_WORDS] = { "repair", "database" }, **word = words + 2;
+	struct finding *f =
+		add(r, FINDING_DATABASE, NULL, "the database of every member is damaged");
+
+	EACH_HOST(h, r)
+		add_evidence(r, f, h, h->data.damage);
+	add_search(r, f);
+	if (r->facts->file || r->facts->snapshot)
+		*word++ = "--snapshot",
+		*word++ = r->facts->file ? r->facts->file : r->facts->snapshot;
+	if (count_in(r, IS_VACANT))
+		*word++ = "--without", *word = list_in(r, IS_VACANT, false);
+	offer(r, f, words, NULL,
+	      "As the last resort, all that can be read is put together and restored.  The damaged "
+	      "files are kept.");
+	f->risk = "objects may be missing or outdated, and deleted ones may return.  The plan says "
+		  "what is certain";
+}
+
 static void offer_restore(struct rules *r, struct finding *f)
 {
 	const char *without = list_in(r, IS_VACANT, false);
@@ -516,10 +600,9 @@ static void offer_restore(struct rules *r, struct finding *f)
 	const struct host_facts *found = f->kind == FINDING_DATA ? add_search(r, f) : NULL;
 	const struct host_facts *survivor = NULL;
 
-	if (found && !has_remains && found->data.aside.written_at > r->facts->stored_until &&
-	    found->data.aside.revision >= r->facts->stored_revision)
+	if (found && !has_remains && is_newer_than_store(r, &found->data.aside))
 		advise_found_database(r, f, found);
-	else if (!has_remains)
+	else if (!has_remains && !r->facts->file)
 		f->advice = advise_store(r);
 	if (f->advice)
 		return;
@@ -530,10 +613,14 @@ static void offer_restore(struct rules *r, struct finding *f)
 			survivor = h;
 	if (survivor && offer_survivor(r, f, survivor, without))
 		return;
-	offer(r, f,
-	      without ? WORDS("restore", "--at", "last", "--without", without)
-		      : WORDS("restore", "--at", "last"),
-	      NULL,
+	const char *words[REMEDY_WORDS] = { "restore" }, **word = words + 1;
+	if (r->facts->file && (!has_remains || are_databases_damaged(r)))
+		*word++ = r->facts->file;
+	if (has_remains || !r->facts->file)
+		*word++ = "--at", *word++ = "last";
+	if (without)
+		*word++ = "--without", *word = without;
+	offer(r, f, words, NULL,
 	      TEXT(r, "Every member gets the newest state that is left%s.  The old data is kept.%s",
 		   has_remains ? ", up to the last write in the WAL" : " in the store",
 		   without ? TEXT(r, "  The cluster comes back without %s.", without) : ""));
@@ -588,6 +675,10 @@ static bool find_lost_quorum(struct rules *r)
 
 	if (r->out->has_quorum)
 		return false;
+	if (are_databases_damaged(r) && !r->facts->store && !r->facts->file) {
+		offer_salvage(r);
+		return true;
+	}
 	const bool has_lost_data = !count_in(r, HAS_DATA | STATE(UNREACHABLE) | STATE(UNKNOWN));
 	struct finding *f =
 		add_with_members(r, has_lost_data ? FINDING_DATA : FINDING_QUORUM,
@@ -599,6 +690,8 @@ static bool find_lost_quorum(struct rules *r)
 		advise_waiting(r, f);
 	else
 		offer_restore(r, f);
+	if (are_databases_damaged(r))
+		offer_salvage(r);
 	return true;
 }
 
@@ -921,6 +1014,8 @@ static bool (*const all_rules[])(struct rules *) = {
 	find_run,
 	find_split,
 	find_disks_and_clocks,
+	find_moved_data,
+	find_new_addresses,
 	find_files,
 	find_certificates,
 	find_start_faults,
@@ -966,7 +1061,7 @@ const char *finding_kind_name(enum finding_kind kind)
 		[FINDING_DELETED] = "deleted",   [FINDING_FULL] = "full",
 		[FINDING_API] = "api",           [FINDING_ENDPOINT] = "endpoint",
 		[FINDING_HOST] = "host",         [FINDING_CONTROLLER] = "controller",
-		[FINDING_TIMELINE] = "timeline",
+		[FINDING_TIMELINE] = "timeline", [FINDING_DATABASE] = "database",
 	};
 
 	return names[kind];

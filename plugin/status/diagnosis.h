@@ -16,6 +16,9 @@ struct data_facts {
 	const char *directory;
 	bool is_sound;         /* it is stopped, and its database and its WAL were checked */
 	const char *unchecked; /* why they were not */
+	const char *damage;    /* of its database */
+	bool has_database;     /* that is sound, though its WAL is not */
+	bool is_unit;          /* systemd runs its etcd, so kubeadm's files do not name it */
 	const char *not_alone; /* why `repair quorum` cannot start from this member */
 	enum hash_verdict hash;
 	/* Of its last entry, in the WAL or in the database; the time is in unix seconds. */
@@ -23,7 +26,8 @@ struct data_facts {
 	uint64_t archived; /* the last index that the store has of its timeline */
 	/* If no member has the data: the newest database elsewhere on the host. */
 	struct database_file aside;
-	const char *unsearched; /* why none could be looked for */
+	const struct tree *all_aside; /* a list of sentences on that and the others */
+	const char *unsearched;       /* why none could be looked for */
 };
 
 /* All texts are sentences without the host's name; NULL: there is no such fault. */
@@ -39,6 +43,7 @@ struct host_facts {
 	const char *successor;  /* of a node that is gone: NAME=ADDRESS of a blank host */
 	struct host_files files;
 	struct data_facts data;
+	bool has_api;
 	bool is_unlisted; /* the members that have the quorum do not count its member */
 	struct fault layers[LAYERS];
 	struct fault read_fault; /* of an API server that is ready */
@@ -82,6 +87,7 @@ struct facts {
 		*write_fault_advice; /* why an API server that is ready refuses writes */
 	const char *endpoint_fault;  /* why the kubeconfig's address does not answer */
 
+	const char *file;                /* a snapshot that the user has named instead of a store */
 	const char *store, *store_fault; /* its URL; why it cannot be read */
 	const char *snapshot; /* the name of the newest one of this cluster that is intact */
 	/* the store's last time, and its highest revision */
@@ -108,6 +114,7 @@ enum finding_kind {
 	FINDING_HOST,
 	FINDING_CONTROLLER,
 	FINDING_TIMELINE,
+	FINDING_DATABASE,
 };
 
 enum { REMEDY_WORDS = 12, FINDINGS_MAX = 2 * CLUSTER_MEMBERS_MAX + 8 };

@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "cluster/database_files.h"
 #include "cluster/discover.h"
 #include "etcd/etcd_metrics.h"
 #include "kube/write_trial.h"
@@ -116,7 +117,7 @@ struct status {
 	size_t leases_renewed, workers, workers_ready;
 	/* set by status_look(); see struct facts */
 	const char *dispute;
-	struct database_file aside[CLUSTER_MEMBERS_MAX];
+	struct aside_files aside[CLUSTER_MEMBERS_MAX];
 	struct err aside_errs[CLUSTER_MEMBERS_MAX];
 	/* set by status_ask_objects(); see struct facts */
 	struct lost_object lost;
@@ -137,6 +138,7 @@ struct status_settings {
 	const struct store_options *store;
 	const char *nodes;      /* replaces --nodes; NULL: it does not */
 	const char *successors; /* "NAME=ADDRESS,...": blank hosts for the nodes of --without */
+	const char *file;       /* a snapshot that stands in for the store; NULL: none */
 	bool needs_store;       /* a store that cannot even be opened is an error */
 	bool spares_cluster;    /* leave out the checks that read all of a large database */
 };

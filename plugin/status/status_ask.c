@@ -103,8 +103,9 @@ static void read_lock(struct node *node, struct node_status *out)
 		out->run_replaces_data = true; /* nothing shows that it does not */
 		return;
 	}
-	out->run_replaces_data = run.ctx.playbook &&
-				 text_among(run.ctx.playbook, " restore rollback repair-quorum ");
+	out->run_replaces_data =
+		run.ctx.playbook &&
+		text_among(run.ctx.playbook, " restore rollback repair-quorum repair-database ");
 	out->run_rebuilds = text_same(run.ctx.playbook, "rebuild");
 	out->run_catches_up = run.ctx.catch_up_after.index != 0;
 	out->run_is_decided = run.committed || run.undoing;

@@ -82,7 +82,11 @@ static struct data_facts describe_data(const struct status *s, size_t i)
 		.index = logged > end->applied ? logged : end->applied,
 		.revision = member_runs(f) ? f->status.revision : end->revision,
 		.written_at = end->renewed_at ? end->renewed_at : end->written_at,
-		.aside = s->aside[i],
+		.aside = s->aside[i].newest,
+		.all_aside = s->aside[i].all,
+		.damage = f->database_fault,
+		.has_database = f->has_database,
+		.is_unit = s->found->cluster.members[i].unit,
 		.unsearched = s->aside_errs[i].code ? s->aside_errs[i].text : NULL,
 	};
 }
@@ -156,6 +160,7 @@ static struct host_facts describe_host(const struct status *s, const struct know
 		.data = describe_data(s, i),
 		.is_unlisted = f->read && cluster_omits_member(d, i),
 		.node_state = node->node_state,
+		.has_api = f->has_api,
 		.api_fault = node->has_api_role && node->api_err.code ? node->api_err.text : NULL,
 	};
 
@@ -322,6 +327,7 @@ void status_facts(const struct status *s, const struct status_settings *settings
 		.endpoint_fault = s->endpoint_err.code ? s->endpoint_err.text : NULL,
 		.now = s->now,
 		.dispute = s->dispute,
+		.file = settings->file,
 	};
 	describe_store(&s->backup, out);
 	for (size_t k = 0; k < CONTROLLERS; k++)

@@ -15,6 +15,9 @@ struct node_input;
 struct node_output;
 struct ssh;
 
+/* Asks the user whether to trust an unknown host with that key. */
+typedef bool ssh_confirm_fn(const char *host, const char *type, const char *fingerprint);
+
 /*
  * Where to log in, as whom, and with what.  ssh_config.h fills it from the user's configuration;
  * most fields are called as in ssh_config(5).  Lists end with NULL; files that they name may be
@@ -28,6 +31,7 @@ struct ssh_target {
 	const char *const *known_hosts; /* files, the user's own first */
 	const char *host_key;    /* "TYPE BASE64", for a host that is in none of them; NULL: none */
 	bool accept_new;         /* trust an unknown host, and add it to the first file */
+	ssh_confirm_fn *confirm; /* or only if this says so; may be NULL */
 	bool hash_known_hosts;   /* with its name as a hash */
 	const char *const *keys; /* private key files; NULL: none */
 	bool keys_first;         /* try them before the agent's keys */
@@ -99,3 +103,6 @@ bool ssh_broken(struct ssh *ssh);
 
 /* Ends the session and frees it, within a second or two; NULL is allowed. */
 void ssh_close(struct ssh *ssh);
+
+/* Only connects to target->host and ->port, and hangs up.  -1: SSH, TIMEOUT, CANCELLED. */
+int ssh_knock(const struct ssh_target *target, uint64_t deadline, struct err *err);

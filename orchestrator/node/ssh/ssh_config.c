@@ -33,6 +33,7 @@ struct options {
 	const char *hostname, *port, *user, *host_key_alias, *identity_agent, *proxy_jump,
 		*proxy_command;
 	bool identities_only, proxy_use_fdpass, accept_new, hash_known_hosts, certificates;
+	bool is_strict;
 	struct files user_known_hosts, global_known_hosts, identity_files;
 };
 
@@ -144,6 +145,7 @@ static void read_option(struct arena *arena, const char *key, const char *value,
 	} flags[] = {
 		{ "identitiesonly", "yes", &out->identities_only },
 		{ "stricthostkeychecking", "accept-new", &out->accept_new },
+		{ "stricthostkeychecking", "true", &out->is_strict },
 		{ "hashknownhosts", "yes", &out->hash_known_hosts },
 		{ "proxyusefdpass", "yes", &out->proxy_use_fdpass },
 	};
@@ -372,6 +374,7 @@ static int make_target(const struct ssh_settings *settings, const char *host,
 	to->identities_only = options->identities_only && !settings->key;
 	to->known_hosts = known->path;
 	to->accept_new = options->accept_new;
+	to->confirm = options->is_strict ? NULL : settings->confirm;
 	to->host_key = to->accept_new && settings->hosts_are_new ? NULL : key_of(settings, host);
 	to->program = settings->command ? settings->command : "ssh";
 	if (ssh || settings->command)

@@ -25,7 +25,9 @@ struct ssh_settings {
 	const char *command;
 	/* the profile's, see ssh_target.host_key; ends with a NULL address.  NULL: none */
 	const struct ssh_host_key *host_keys;
-	bool hosts_are_new; /* they may have been installed again since */
+	bool hosts_are_new;      /* they may have been installed again since */
+	bool includes_local;     /* the local machine is one of the cluster's, and needs no login */
+	ssh_confirm_fn *confirm; /* see node_ssh_open_asking(); NULL: nobody can be asked */
 };
 
 /*

@@ -277,3 +277,11 @@ void ssh_disconnect(struct ssh *ssh)
 	free(ssh->socket);
 	free(ssh->share);
 }
+
+int ssh_knock(const struct ssh_target *target, uint64_t deadline, struct err *err)
+{
+	const struct ssh limits = { .deadline = deadline, .cancel_fd = target->cancel_fd };
+	scoped(fd) int fd = connect_by_tcp(&limits, target, err);
+
+	return fd < 0 ? -1 : 0;
+}

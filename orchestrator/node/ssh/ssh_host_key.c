@@ -214,12 +214,14 @@ static int check_host_key(struct ssh *ssh, const struct ssh_target *target,
 				name, type, fingerprint);
 			return hint_unknown(target, type, err);
 		}
-		if (target->accept_new) {
+		if (target->accept_new ||
+		    (target->confirm && target->confirm(known_as, type, fingerprint))) {
 			accept_new_host(ssh, target, known_as, fingerprint);
 			return 0;
 		}
 		err_set(err, ERR_HOSTKEY, "the host key of %s is not known: %s %s", name, type,
 			fingerprint);
+		err_because(err, CAUSE_MISSING);
 		return hint_unknown(target, type, err);
 	case SSH_KNOWN_CHANGED:
 		err_set(err, ERR_HOSTKEY,

@@ -252,7 +252,7 @@ static void test_bad(void)
 		{ "x recover cp-3", "recover takes no arguments", "'x recover --help'" },
 		{ "x resume r --live", "unknown flag: --live", "" },
 		{ "x runs clean r --report a.html", "unknown flag: --report", "" },
-		{ "x repair", "repair takes quorum|node|files|certs", "" },
+		{ "x repair", "repair takes quorum|node|files|certs|address|database", "" },
 		{ "x restore f --ignore-check origin,all", "no such check", "" },
 		{ "x --ignore-check history restore f", "restore has no check \"history\"", "" },
 		{ "x browse f --report a.html", "unknown flag: --report", "" },

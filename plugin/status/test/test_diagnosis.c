@@ -263,6 +263,50 @@ static void test_api(void)
 	EXPECT(&f, "data: -");
 }
 
+static void test_a_salvage_is_the_last_resort(void)
+{
+	BEGIN("DDE");
+	f.hosts[0].data.damage = "page 7";
+	EXPECT(&f, "data: restore --at last!");
+	f.hosts[1].data.damage = "page 9";
+	EXPECT(&f, "data: restore --at last!; database: repair database --snapshot last!");
+	f.store = f.snapshot = NULL;
+	EXPECT(&f, "database: repair database!");
+	f.hosts[2].data.has_database = true;
+	EXPECT(&f, "data: restore --at last!");
+	f.hosts[2].data.has_database = false;
+	f.file = "a.db";
+	EXPECT(&f, "data: restore a.db --at last!; database: repair database --snapshot a.db!");
+	f.hosts[2].member = MEMBER_UNREACHABLE;
+	EXPECT(&f, "quorum: -");
+}
+
+static void test_data_that_was_moved(void)
+{
+	BEGIN("E");
+	f.hosts[0].data.all_aside = tree_list(arena);
+	f.hosts[0].data.aside = (struct database_file){ .path = "/old/member/snap/db",
+							.written_at = 5,
+							.revision = 9 };
+	EXPECT(&f, "data: repair files --data-dir /old!");
+	f.stored_revision = 10;
+	EXPECT(&f, "data: restore --at last!");
+	f.store = NULL;
+	f.file = "a.db";
+	EXPECT(&f, "data: restore a.db!");
+}
+
+static void test_a_new_address_needs_a_person(void)
+{
+	BEGIN("SSX");
+	f.hosts[2].layers[LAYER_ADDRESS] =
+		(struct fault){ "etcd cannot start", "no address", "advice" };
+	EXPECT(&f, "start: -"); /* It is an external etcd. */
+	f.hosts[2].has_api = true;
+	EXPECT(&f, "start: repair address!");
+	CHECK_HAS(found.findings[0].cost, "First try to give the host its old address back");
+}
+
 static void test_etcds_last_line(void)
 {
 	CHECK(etcd_log_blames_data("failed to read WAL, cannot be repaired: walpb: crc mismatch"));
@@ -277,4 +321,5 @@ TESTS(TEST(test_members), TEST(test_a_quorum_is_never_restored),
       TEST(test_an_unreachable_node_needs_the_users_word), TEST(test_successors),
       TEST(test_a_stranger_is_not_made_a_control_plane_unasked), TEST(test_store), TEST(test_split),
       TEST(test_runs), TEST(test_files_come_before_the_data), TEST(test_objects), TEST(test_api),
-      TEST(test_etcds_last_line))
+      TEST(test_a_salvage_is_the_last_resort), TEST(test_data_that_was_moved),
+      TEST(test_a_new_address_needs_a_person), TEST(test_etcds_last_line))

@@ -2,6 +2,7 @@
 
 load lib/test
 load lib/cluster
+load lib/on-node
 
 setup_file() { need_cluster; }
 
@@ -55,4 +56,22 @@ third_pod_goes() {
 	change_on "$FIRST_NODE" 'mv /etc/sudoers.d /root/' 'mv /root/sudoers.d /etc/'
 	run -1 plugin discover
 	assert_output --partial "$FIRST_NODE: sudo -n does not work"
+}
+
+@test "without the API, the members come from the host in the kubeconfig's address" {
+	sed "s|server: .*|server: https://$(address_of "$FIRST_NODE"):1|" "$KUBECONFIG" >"$WORK/down"
+	run -0 plugin discover --kubeconfig "$WORK/down"
+	assert_count 3 ' ok '
+}
+
+@test "root on a control plane needs no login there, unless another cluster is meant" {
+	local own
+	own=$FIRST_NODE=$(address_of "$FIRST_NODE")
+	install_on "$FIRST_NODE"
+	run -0 there discover --nodes "$own"
+	assert_count 1 ' ok '
+	on "$FIRST_NODE" 'cd /etc/kubernetes
+		sed "s|authority-data: .*|authority: $PWD/pki/etcd/ca.crt|" admin.conf >/opt/other.conf'
+	run -1 there discover --nodes "$own" --kubeconfig /opt/other.conf
+	assert_line --partial 'is not known'
 }

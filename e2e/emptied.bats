@@ -53,13 +53,12 @@ setup() {
 	assert_json '.findings[0].kind == "deleted"'
 }
 
-@test "data that was moved aside is found, and the advice saves it" {
+@test "data that was moved aside is found, and --yes does not choose it" {
 	etcd_stop
 	mv "$NODE/etcd-data" "$NODE/old-etcd"
 	etcd_start
 	run -1 --separate-stderr on_node recover --yes -o json
-	read -r -a words < <(jq -r '.findings[0].advice | match("save left[^&]*").string' <<<"$output")
-	(cd "$WORK" && plugin "${words[@]}" && grep -q kubeadm-config left.db)
+	assert_json ".findings[0] | tostring | contains(\"files --data-dir $NODE/old-etcd\")"
 
 	rm -r "$NODE/old-etcd"
 	run -1 on_node recover --yes

@@ -20,7 +20,7 @@ control_plane() {
 	in_node sed -i "s#$NODE#$K#; s#^metadata: {#&$BY_KUBEADM, #" $K/manifests/kube-apiserver.yaml
 }
 
-@test "the sa.key in use wins over two wrong ones, and a parked manifest is not replaced" {
+@test "the sa.key in use wins over two wrong ones, and a parked manifest is put back" {
 	node_prepare
 	etcd_start
 	apiserver_start
@@ -36,6 +36,6 @@ control_plane() {
 	refute_line cp-1:
 
 	in_node mv $K/manifests/kube-apiserver.yaml $K
-	run -1 plugin repair files --nodes "$NODES" --dry-run=client
-	assert_line --regexp "^error: cp-3: .* there is a copy in $K/kube-apiserver.yaml"
+	run -0 plugin repair files --nodes "$NODES" --dry-run=client
+	assert_line --partial "manifests/kube-apiserver.yaml: from $K/kube-apiserver.yaml"
 }

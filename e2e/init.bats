@@ -183,3 +183,16 @@ set_status() { kn patch "$1" --subresource=status --type=merge -p "status: {$2}"
 	run -0 init store --skip schedule --identity kit --dry-run=client
 	assert_line --regexp 'snapshot +prod-.* is current'
 }
+
+@test "a bundle of CAs of a system's size reaches the jobs, and so does an archive's name" {
+	yes "$(<"$NODE/pki/ca.crt")" | head -n $((600 * $(wc -l <"$NODE/pki/ca.crt"))) >bundle.pem
+	(cd "$ROOT" && krew/image "$WORK/image.tar" localhost/own:1 amd64=/bin/true)
+	AWS_CA_BUNDLE=$WORK/bundle.pem run -0 init "$BUCKET" --image image.tar --dry-run=client
+	assert_line --partial 'with the image localhost/own:1'
+	assert_line --partial configmaps/etcd-backup-s3-ca
+	cp bundle.pem other.tar
+	run -1 init "$BUCKET" --image other.tar
+	assert_line --partial 'it is no OCI archive'
+	AWS_CA_BUNDLE=$WORK/bundle.pem start_init --image test
+	kn get configmap etcd-backup-s3-ca -o 'jsonpath={.data.ca\.crt}' | cmp - bundle.pem
+}

@@ -140,6 +140,8 @@ make_kit() {
 		--etcd "$ETCD/etcd"
 	assert_line --regexp '^Using the kit /dev/fd/'
 	assert_output --partial cp-1
+	HOME=$WORK/blank run plugin recover --kit <(cat "$WORK/kit") --dry-run=server
+	assert_line --partial 'looking at the cluster'
 	age -d -i "$WORK/kit" "$STORE"/*.db.zst.age | zstd -t
 }
 

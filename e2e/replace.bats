@@ -111,9 +111,14 @@ killed_at() {
 @test "a node that was reset gets its files from another one, and no token or key is in the API" {
 	local secrets
 	secrets=$(k -n kube-system get secrets -o name)
+	krew/image "$WORK/image.tar" localhost/passed-on:1 amd64=/bin/true
+	defer on_all 'rm -rf /var/lib/kubectl-etcd-backup'
+	docker exec -i "$SECOND_NODE" install -D /dev/stdin /var/lib/kubectl-etcd-backup/image.tar \
+		<"$WORK/image.tar"
 	reset_node "$THIRD_NODE"
 	run -0 plugin repair node "$THIRD_NODE" --yes
 	assert_replaced "$THIRD_NODE"
+	on "$THIRD_NODE" 'ctr -n k8s.io images ls -q | grep passed-on'
 	assert_equal "$(k -n kube-system get secrets -o name | grep -vxF "$secrets")" ''
 }
 

@@ -51,6 +51,16 @@ assert_job_ends() {
 
 has_saved() { kn get events --field-selector reason=Saved -o name | grep .; }
 
+@test "init loads the image from its archive, and its jobs run without a registry" {
+	local name=localhost/etcd-backup:archive
+	krew/image "$WORK/image.tar" $name "amd64=$BUILD/kubectl-etcd_backup"
+	defer on_all 'rm -rf /var/lib/kubectl-etcd-backup'
+	run -0 plugin init "$STORE" --image "$WORK/image.tar" -n $NAMESPACE --kit "$WORK/kit" \
+		--skip drill --yes
+	run -0 on_all 'ctr -n k8s.io images ls'
+	assert_count 3 "^$name .*pinned=pinned"
+}
+
 @test "a job without keys fails, and says why where people look" {
 	schedule
 	start_job no-keys

@@ -8,6 +8,7 @@
 # pitr.bats runs copy_etcd.
 # etcd_units and unit_log need systemd: they are tested on the cluster.
 # rebuild.bats runs listeners and copy_from_image, and rebuild-more.bats set_server.
+# first-use.bats runs make_manifest, and schedule-cluster.bats load_image.
 # shellcheck disable=SC2016 # for inner shells
 
 load lib/test
@@ -377,4 +378,26 @@ sleeper() {
 	assert_equal "$(echo runs/* manifests/*)" 'runs/replay-busy runs/replay-new manifests/new.yaml'
 	touch -d '2 hours ago' runs/replay-new{,/tool}
 	wait_for 30 "the watcher" test ! -e manifests/new.yaml -a ! -e runs/replay-new
+}
+
+@test "bring_data keeps both members, and finishes its work after it was cut off" {
+	put old/member/db real
+	put live/member/db empty
+	stub mv 'case $2 in *restoring*) exit 1 ;; esac; exec /bin/mv "$@"'
+	run -1 on_node bring_data old live run
+	rm bin/mv
+	on_node bring_data old live run
+	echo later >>live/member/db
+	on_node bring_data old live run
+	assert_equal "$(cat old/member/db live/{,.stray-run/}member/db | xargs)" 'real real later empty'
+}
+
+@test "identity prefers an address that it is given to that of the default route" {
+	stub ip 'case "$*" in *route*) echo "default via 10.0.0.1 dev eth1 metric 9" && exit ;;
+		*eth1*) ;; *) echo "2: eth0    inet 10.1.0.55/24 scope global" ;; esac
+		echo "3: eth1    inet 10.0.0.7/24 scope global"'
+	run -0 on_node identity 10.1.0.5 10.1.0.55
+	assert_line --index 1 10.1.0.55
+	run -0 on_node identity 10.1.0.5
+	assert_line --index 1 10.0.0.7
 }

@@ -54,7 +54,7 @@ apiserver_start() {
 	export API_PORT ADMIN=$NODE/admin.conf
 	node_issue admin /O=system:masters/CN=admin extendedKeyUsage=clientAuth
 	kubeconfig_for "client-certificate: $pki/admin.crt, client-key: $pki/admin.key" >"$ADMIN"
-	encryption_config >"$NODE/encryption.yaml"
+	[[ -e $NODE/encryption.yaml ]] || encryption_config >"$NODE/encryption.yaml"
 	flags=("--secure-port=$API_PORT" "--etcd-servers=https://127.0.0.1:$ETCD_PORT"
 		--{etcd-cafile,client-ca-file}"=$pki/ca.crt"
 		--{etcd-certfile,tls-cert-file,service-account-key-file}"=$pki/server.crt"

@@ -1,0 +1,57 @@
+# Three control planes whose addresses change.  first-use.bats has a cluster of one.
+# bats file_tags=long
+
+load lib/test
+load lib/cluster
+load lib/on-node
+
+setup() {
+	need_cluster
+	defer drop_broken_cluster
+	put_configmap moved "$BATS_TEST_NUMBER"
+	export ETCD_BACKUP_SSH_KNOWN_HOSTS=$WORK/known
+}
+
+assert_follows() {
+	local node
+	for node in $(node_names); do
+		on "$node" "sed 's/^/$(address_of "$node") /' /etc/ssh/ssh_host_*.pub"
+	done >"$WORK/known"
+	plugin repair address --nodes "$NODES" --yes
+	run -0 etcdctl_on "$FIRST_NODE" member list
+	for node in $(node_names); do
+		assert_line --partial "$node, https://$(address_of "$node"):2380"
+	done
+	cluster_works
+	assert_equal "$(configmap moved)" "$BATS_TEST_NUMBER"
+}
+
+@test "one node moves while the quorum holds, and back" {
+	local old new
+	old=$(address_of "$THIRD_NODE")
+	for new in "${old%.*}.223" "$old"; do
+		change_address "$THIRD_NODE" "$new"
+		assert_follows
+	done
+	assert_equal "$(old_data)" ''
+}
+
+# So the load balancer still finds them.
+@test "all nodes get each other's addresses, and their own again" {
+	local names old turn i
+	mapfile -t names < <(node_names)
+	mapfile -t old < <(tr , '\n' <<<"$NODES" | cut -d = -f 2)
+	for turn in 1 0; do
+		for i in 0 1 2; do change_address "${names[i]}" "${old[(i + turn) % 3]}"; done
+		wait_for 90 "the neighbours' caches" all_answer
+		assert_follows
+	done
+}
+
+all_answer() {
+	local node
+	for node in $(node_names); do
+		ssh-keyscan -T 2 "$(address_of "$node")" | cut -d ' ' -f 3 |
+			grep -qFf <(on "$node" "cut -d ' ' -f 2 /etc/ssh/ssh_host_*.pub") || return
+	done
+}

@@ -54,35 +54,25 @@ _Noreturn static void run_program(const struct child_request *request, pid_t par
 	_exit(written == sizeof(child_errno) ? 127 : 126);
 }
 
-/* Returns -1 with the child's errno in *why, or 0 if a successful exec closed the pipe. */
-static int read_exec_errno(int fd, int *child_errno)
-{
-	ssize_t n;
-
-	do
-		n = read(fd, child_errno, sizeof(*child_errno));
-	while (n < 0 && errno == EINTR);
-	return n == sizeof(*child_errno) ? -1 : 0;
-}
-
 int child_start(const struct child_request *request, struct child *out, struct err *err)
 {
 	pid_t parent = getpid();
 	int ends[2], child_errno = 0;
+	ssize_t n;
 
 	if (file_pipe(ends))
 		return err_errno(err, ERR_BUG, "pipe");
+	scoped(fd) int from_child = ends[0];
 	pid_t pid = fork();
 	if (pid == 0)
 		run_program(request, parent, ends[1]);
 	close(ends[1]);
-	if (pid < 0) {
-		close(ends[0]);
+	if (pid < 0)
 		return err_errno(err, ERR_BUG, "fork");
-	}
-	int failed = read_exec_errno(ends[0], &child_errno);
-	close(ends[0]);
-	if (failed) {
+	do
+		n = read(from_child, &child_errno, sizeof(child_errno));
+	while (n < 0 && errno == EINTR);
+	if (n == sizeof(child_errno)) { /* a successful exec only closes the pipe */
 		while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
 			;
 		errno = child_errno;
@@ -109,13 +99,11 @@ bool child_ended(struct child *child)
 
 int child_wait(struct child *child, uint64_t deadline, int cancel_fd, struct err *err)
 {
-	struct pollfd cancel = { cancel_fd, POLLIN, 0 };
-
 	while (!child_ended(child)) {
 		if (!ms_until(deadline))
 			return err_set(err, ERR_TIMEOUT, "did not finish in time");
-		if (poll(&cancel, 1, POLL_MS) > 0)
-			return err_set(err, ERR_CANCELLED, "interrupted");
+		if (file_wait_cancel(cancel_fd, POLL_MS, err))
+			return -1;
 	}
 	return 0;
 }

@@ -113,22 +113,14 @@ void http_answer_release(struct http_answer *answer)
 	buf_release(&answer->body);
 }
 
-static bool is_body_streamed(struct exchange *x)
-{
-	long status = 0;
-
-	if (!x->request->on_body || !x->request->keep_refusals)
-		return x->request->on_body != NULL;
-	curl_easy_getinfo(x->easy, CURLINFO_RESPONSE_CODE, &status);
-	return status < 300;
-}
-
 static size_t on_body(char *data, size_t size, size_t n, void *arg)
 {
 	struct exchange *x = arg;
 	size_t len = size * n;
+	long status = 0;
 
-	if (is_body_streamed(x)) {
+	curl_easy_getinfo(x->easy, CURLINFO_RESPONSE_CODE, &status);
+	if (x->request->on_body && (status < 300 || !x->request->keep_refusals)) {
 		int failed = x->request->on_body(x->request->arg, data, len, x->err);
 		x->last_byte = now_ms(); /* time spent in the callback is not a stall */
 		if (!failed)
@@ -176,14 +168,10 @@ static void capture_header(struct exchange *x, const char *line, size_t name, co
 	bool first = name > 5 && strncasecmp(line, "HTTP/", 5) == 0;
 
 	for (struct http_requested_header *at = x->request->headers_to_keep; at && at->name; at++) {
-		if (first) {
+		if (first)
 			at->value[0] = '\0';
-		} else if (strlen(at->name) == name && strncasecmp(line, at->name, name) == 0) {
-			if (len >= sizeof(at->value))
-				len = sizeof(at->value) - 1;
-			memcpy(at->value, value, len);
-			at->value[len] = '\0';
-		}
+		else if (strlen(at->name) == name && strncasecmp(line, at->name, name) == 0)
+			snprintf(at->value, sizeof(at->value), "%.*s", (int)len, value);
 	}
 }
 
@@ -320,12 +308,10 @@ static int set_url(struct exchange *x)
 {
 	const struct http_request *request = x->request;
 
-	if (request->tls.server_name) {
-		if (set_server_name(x))
-			return -1;
-	} else {
+	if (!request->tls.server_name)
 		curl_easy_setopt(x->easy, CURLOPT_URL, request->url);
-	}
+	else if (set_server_name(x))
+		return -1;
 	if (request->carrier) {
 		const struct local_socket *local = request->carrier->local;
 		scoped(mem) char *to = mem_printf("::127.0.0.1:%u", ntohs(local->address.sin_port));
@@ -503,9 +489,7 @@ static int run_transfer(struct exchange *x, CURLM *multi)
 		if (x->aborted || x->ended)
 			break;
 		/* pass on what curl has just written before we wait */
-		if (carrier && carrier->step(carrier->arg, x->err))
-			return -1;
-		if (wait_for_any(x, multi))
+		if ((carrier && carrier->step(carrier->arg, x->err)) || wait_for_any(x, multi))
 			return -1;
 	}
 	return x->aborted ? -1 : 0;
@@ -520,10 +504,9 @@ static bool is_connection_error(CURLcode result)
 					 CURLE_SEND_FAIL_REWIND,     CURLE_HTTP2,
 					 CURLE_HTTP2_STREAM,         CURLE_OPERATION_TIMEDOUT };
 
-	for (size_t i = 0; i < sizeof(list) / sizeof(list[0]); i++) {
+	for (size_t i = 0; i < LENGTH(list); i++)
 		if (list[i] == result)
 			return true;
-	}
 	return false;
 }
 
@@ -533,6 +516,7 @@ static bool is_connection_error(CURLcode result)
  */
 static int report_error(struct exchange *x, CURLcode result)
 {
+	const char *text = x->error[0] ? x->error : curl_easy_strerror(result);
 	long number = 0;
 
 	x->answer->broken = is_connection_error(result);
@@ -545,11 +529,9 @@ static int report_error(struct exchange *x, CURLcode result)
 	    !curl_easy_getinfo(x->easy, CURLINFO_OS_ERRNO, &number) && number) {
 		x->answer->refused = number == ECONNREFUSED;
 		errno = (int)number;
-		return err_errno(x->err, ERR_KUBE, "%s",
-				 x->error[0] ? x->error : curl_easy_strerror(result));
+		return err_errno(x->err, ERR_KUBE, "%s", text);
 	}
-	err_set(x->err, result == CURLE_OPERATION_TIMEDOUT ? ERR_TIMEOUT : ERR_KUBE, "%s",
-		x->error[0] ? x->error : curl_easy_strerror(result));
+	err_set(x->err, result == CURLE_OPERATION_TIMEDOUT ? ERR_TIMEOUT : ERR_KUBE, "%s", text);
 	if (result == CURLE_PEER_FAILED_VERIFICATION && !x->request->tls.ca && !find_system_cas())
 		err_hint(x->err, "no CA bundle found on the local machine: set SSL_CERT_FILE=FILE");
 	return err_because(x->err, x->err->code == ERR_TIMEOUT ? CAUSE_NO_ANSWER : CAUSE_NONE);
@@ -577,8 +559,7 @@ static void exchange_begin(struct exchange *x, const struct http_request *reques
 	*answer = (struct http_answer){ .grpc_status = -1 };
 	for (struct http_requested_header *at = request->headers_to_keep; at && at->name; at++)
 		at->value[0] = '\0';
-	answer->body.max = request->body_max;
-	answer->body.secret = request->secret;
+	answer->body = (struct buf){ .max = request->body_max, .secret = request->secret };
 	x->easy = add_attempt(x, curl_easy_init())->easy;
 	x->error = x->attempts[0].error;
 }
@@ -614,12 +595,9 @@ int http_do_all(const struct http_request requests[], struct http_answer answers
 		if (!failed)
 			curl_multi_add_handle(multi, all[i].easy);
 	}
-	for (struct exchange *x = all; x < all + count && !failed; x++) {
-		failed = run_transfer(x, multi);
-		if (!failed)
-			failed =
-				x->result != CURLE_OK ? report_error(x, x->result) : read_status(x);
-	}
+	for (struct exchange *x = all; x < all + count && !failed; x++)
+		failed = run_transfer(x, multi) ||
+			 (x->result != CURLE_OK ? report_error(x, x->result) : read_status(x));
 	for (size_t i = 0; i < count; i++)
 		exchange_end(&all[i], multi);
 	pool_return(failed ? NULL : pool, multi);

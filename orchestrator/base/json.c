@@ -20,7 +20,7 @@ static const char *real_text(struct arena *arena, double value)
 	return arena_strdup(arena, text);
 }
 
-static struct tree *from_json(struct arena *arena, const json_t *json, int depth)
+static struct tree *from_json(struct arena *arena, json_t *json, int depth)
 {
 	struct tree *tree = arena_alloc(arena, sizeof(*tree)), **end = &tree->first;
 	const char *key;
@@ -29,18 +29,16 @@ static struct tree *from_json(struct arena *arena, const json_t *json, int depth
 
 	if (depth > DEPTH_MAX)
 		return NULL;
-	switch (json_typeof(json)) {
-	case JSON_OBJECT:
+	if (json_is_object(json)) {
 		tree->kind = TREE_MAP;
-		json_object_foreach((json_t *)(uintptr_t)json, key, value)
+		json_object_foreach(json, key, value)
 		{
 			if (!(*end = from_json(arena, value, depth + 1)))
 				return NULL;
 			(*end)->key = arena_strdup(arena, key);
 			end = &(*end)->next;
 		}
-		break;
-	case JSON_ARRAY:
+	} else if (json_is_array(json)) {
 		tree->kind = TREE_LIST;
 		json_array_foreach(json, i, value)
 		{
@@ -48,31 +46,20 @@ static struct tree *from_json(struct arena *arena, const json_t *json, int depth
 				return NULL;
 			end = &(*end)->next;
 		}
-		break;
-	case JSON_STRING:
+	} else if (json_is_string(json)) { /* jansson refuses one with a NUL */
 		tree->kind = TREE_STRING;
-		tree->len = json_string_length(json);
-		tree->text = arena_strndup(arena, json_string_value(json), tree->len);
-		break;
-	case JSON_INTEGER:
+		tree->text = arena_strdup(arena, json_string_value(json));
+	} else if (json_is_integer(json)) {
 		tree->kind = TREE_NUMBER;
 		tree->text = arena_printf(arena, "%" JSON_INTEGER_FORMAT, json_integer_value(json));
-		break;
-	case JSON_REAL:
+	} else if (json_is_real(json)) {
 		tree->kind = TREE_NUMBER;
 		tree->text = real_text(arena, json_real_value(json));
-		break;
-	case JSON_TRUE:
-	case JSON_FALSE:
+	} else if (json_is_boolean(json)) {
 		tree->kind = TREE_BOOL;
 		tree->text = json_is_true(json) ? "true" : "false";
-		break;
-	case JSON_NULL:
-		tree->kind = TREE_NULL;
-		break;
 	}
-	if (tree->text && !tree->len)
-		tree->len = strlen(tree->text);
+	tree->len = tree->text ? strlen(tree->text) : 0;
 	return tree;
 }
 

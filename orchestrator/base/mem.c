@@ -106,6 +106,15 @@ void mem_wipe(void *start, size_t size)
 	__asm__ volatile("" : : "r"(start) : "memory"); /* keeps the memset from being removed */
 }
 
+uint64_t mem_big_endian(const void *data, size_t bytes)
+{
+	uint64_t number = 0;
+
+	for (const uint8_t *at = data; bytes; bytes--)
+		number = number << 8 | *at++;
+	return number;
+}
+
 struct arena *arena_new(void)
 {
 	return mem_zalloc(sizeof(struct arena));

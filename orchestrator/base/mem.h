@@ -34,6 +34,9 @@ void mem_unmap(void *start, size_t size); /* NULL is allowed */
 /* Zeroes a secret in a way that the compiler cannot optimize away. */
 void mem_wipe(void *start, size_t size);
 
+/* Reads a big-endian number of at most 8 bytes. */
+uint64_t mem_big_endian(const void *data, size_t bytes);
+
 /* An arena: memory that is freed together.  arena_wipe() overwrites it first, for secrets. */
 struct arena;
 struct arena *arena_new(void);

@@ -55,7 +55,7 @@ static uint64_t cgroup_room(const char *dir, const struct cgroup_files *group)
 }
 
 /* A container sees its own group at the top.  A systemd unit has it further down. */
-static uint64_t own_cgroups_room(const char *root, const struct cgroup_files *group)
+static uint64_t limit_by_cgroups(uint64_t room, const char *root, const struct cgroup_files *group)
 {
 	scoped(mem) char *list = mem_printf("%s/proc/self/cgroup", root);
 	scoped(buf) struct buf text = BUF_INIT(64 * 1024);
@@ -64,7 +64,6 @@ static uint64_t own_cgroups_room(const char *root, const struct cgroup_files *gr
 	const char *own = line ? line + strlen(group->line) : "";
 	scoped(mem) char *dir =
 		mem_printf("%s%s%.*s/", root, group->top, (int)strcspn(own, "\n"), own);
-	uint64_t room = UINT64_MAX;
 
 	for (char *slash; (slash = strrchr(dir + strlen(root) + strlen(group->top), '/'));) {
 		*slash = '\0';
@@ -80,11 +79,8 @@ uint64_t memory_room(const char *root)
 	uint64_t kib = read_number(root, "/proc/meminfo", "MemAvailable:", UINT64_MAX);
 	uint64_t room = kib < UINT64_MAX / 1024 ? kib * 1024 : UINT64_MAX;
 
-	for (size_t i = 0; i < sizeof(cgroups) / sizeof(cgroups[0]); i++) {
-		uint64_t in_cgroup = own_cgroups_room(root, &cgroups[i]);
-		if (in_cgroup < room)
-			room = in_cgroup;
-	}
+	for (size_t i = 0; i < LENGTH(cgroups); i++)
+		room = limit_by_cgroups(room, root, &cgroups[i]);
 	if (room == UINT64_MAX)
 		return room;
 	return room > KEEP ? room - KEEP : 0;

@@ -58,16 +58,13 @@ static int start_process(const struct proc_request *request, struct process *pro
 static void write_input(const struct proc_request *request, struct process *process)
 {
 	size_t left = request->input_fd >= 0 ? 0 : request->input_len - process->sent;
+	ssize_t n =
+		left ? write(process->in, (const char *)request->input + process->sent, left) : 0;
 
-	if (left) {
-		ssize_t n = write(process->in, (const char *)request->input + process->sent, left);
-		if (n > 0)
-			process->sent += (size_t)n;
-		else if (n < 0 && errno != EAGAIN && errno != EINTR)
-			file_close(&process->in); /* the child closed its stdin */
-	} else {
-		file_close(&process->in);
-	}
+	if (n > 0)
+		process->sent += (size_t)n;
+	else if (!left || (n < 0 && errno != EAGAIN && errno != EINTR))
+		file_close(&process->in); /* all is sent, or the child closed its stdin */
 }
 
 static int read_output(int *fd, struct buf *out, struct sink *to, const char *name, struct err *err)

@@ -2,13 +2,9 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 enum { DISTANCE_MAX = 2, WORD_MAX = 255 };
-
-static size_t min_size(size_t a, size_t b)
-{
-	return a < b ? a : b;
-}
 
 /* Edit distance: insertions, deletions, substitutions and swaps of adjacent letters. */
 static size_t edit_distance(const char *a, const char *b)
@@ -21,10 +17,10 @@ static size_t edit_distance(const char *a, const char *b)
 	for (size_t i = 1; a[i - 1]; i++) {
 		row[0] = i;
 		for (size_t k = 1; k <= width; k++) {
-			row[k] = min_size(last[k - 1] + (a[i - 1] != b[k - 1]),
-					  min_size(last[k], row[k - 1]) + 1);
+			row[k] = MIN(last[k - 1] + (a[i - 1] != b[k - 1]),
+				     MIN(last[k], row[k - 1]) + 1);
 			if (i > 1 && k > 1 && a[i - 1] == b[k - 2] && a[i - 2] == b[k - 1])
-				row[k] = min_size(row[k], above[k - 2] + 1);
+				row[k] = MIN(row[k], above[k - 2] + 1);
 		}
 		size_t *free_row = above;
 		above = last;

@@ -57,9 +57,7 @@ uint64_t tree_number(const struct tree *map, const char *key)
 
 bool tree_is_true(const struct tree *map, const char *key)
 {
-	const char *text = tree_string(map, key);
-
-	return text && strcmp(text, "true") == 0;
+	return text_same(tree_string(map, key), "true");
 }
 
 size_t tree_count(const struct tree *list_or_map)
@@ -183,10 +181,7 @@ void tree_set_id(struct arena *arena, struct tree *map, const char *key, uint64_
 
 void tree_set_time(struct arena *arena, struct tree *map, const char *key, uint64_t unix_seconds)
 {
-	char when[21];
-
-	time_text(unix_seconds, when);
-	tree_set_string(arena, map, key, unix_seconds ? when : NULL);
+	tree_set_string(arena, map, key, unix_seconds ? TIME_TEXT(unix_seconds) : NULL);
 }
 
 void tree_set_kind(struct arena *arena, struct tree *map, const char *kind)

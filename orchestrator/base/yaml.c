@@ -19,30 +19,22 @@ struct reader {
 /* A number as in JSON.  YAML 1.1 has more (0x1f, 1_000, 12:30); Kubernetes reads them as text. */
 static bool is_number(const char *text)
 {
-	const char *at = text;
-
-	if (*at == '-')
-		at++;
+	const char *at = text + (*text == '-');
 	size_t digits = strspn(at, "0123456789");
+
 	if (!digits || (digits > 1 && *at == '0'))
 		return false;
 	at += digits;
 	if (*at == '.') {
 		digits = strspn(at + 1, "0123456789");
-		if (!digits)
-			return false;
 		at += 1 + digits;
 	}
-	if (*at == 'e' || *at == 'E') {
-		at++;
-		if (*at == '+' || *at == '-')
-			at++;
+	if (digits && (*at == 'e' || *at == 'E')) {
+		at += at[1] == '+' || at[1] == '-' ? 2 : 1;
 		digits = strspn(at, "0123456789");
-		if (!digits)
-			return false;
 		at += digits;
 	}
-	return *at == '\0';
+	return digits && *at == '\0';
 }
 
 static enum tree_kind plain_kind(const char *text)
@@ -154,7 +146,6 @@ static struct tree *read_node(struct reader *r, int id, int depth)
 {
 	const yaml_node_t *node = yaml_document_get_node(r->doc, id);
 	struct tree *tree = arena_alloc(r->arena, sizeof(*tree));
-	int failed = 0;
 
 	if (depth > DEPTH_MAX || ++r->nodes > NODES_MAX) {
 		refuse_size(r->err);
@@ -164,24 +155,21 @@ static struct tree *read_node(struct reader *r, int id, int depth)
 		return tree;
 	tree->line = tree->value_line = node->start_mark.line;
 	tree->column = node->start_mark.column;
-	if (node->type == YAML_MAPPING_NODE) {
-		failed = read_map(r, node, tree, depth);
-	} else if (node->type == YAML_SEQUENCE_NODE) {
-		failed = read_list(r, node, tree, depth);
-	} else if (node->type == YAML_SCALAR_NODE) {
+	if (node->type == YAML_MAPPING_NODE)
+		return read_map(r, node, tree, depth) ? NULL : tree;
+	if (node->type == YAML_SEQUENCE_NODE)
+		return read_list(r, node, tree, depth) ? NULL : tree;
+	const char *text = copy_scalar(r, node);
+
+	if (!text)
+		return NULL;
+	tree->kind =
+		node->data.scalar.style == YAML_PLAIN_SCALAR_STYLE ? plain_kind(text) : TREE_STRING;
+	if (tree->kind != TREE_NULL) {
+		tree->text = text;
 		tree->len = node->data.scalar.length;
-		tree->text = copy_scalar(r, node);
-		if (!tree->text)
-			return NULL;
-		tree->kind = node->data.scalar.style == YAML_PLAIN_SCALAR_STYLE
-				     ? plain_kind(tree->text)
-				     : TREE_STRING;
-		if (tree->kind == TREE_NULL) {
-			tree->text = NULL;
-			tree->len = 0;
-		}
 	}
-	return failed ? NULL : tree;
+	return tree;
 }
 
 /*

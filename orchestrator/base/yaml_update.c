@@ -66,14 +66,13 @@ int yaml_update(const char *text, const struct tree *target, struct buf *out, st
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct update u = { .at = text, .arena = arena, .out = out };
-	struct err unfit = ERR_INIT;
 	const struct tree *old = yaml_parse(arena, text, strlen(text), out->max, err);
 
 	if (!old)
 		return -1;
 	if (old->kind != TREE_LIST)
 		update_map(&u, old, target, SIZE_MAX);
-	if (tree_same(yaml_parse(arena, buf_str(out), out->len, out->max, &unfit), target))
+	if (tree_same(yaml_parse(arena, buf_str(out), out->len, out->max, NO_ERR), target))
 		return 0;
 	buf_clear(out);
 	return yaml_write(target, out, err);

@@ -15,10 +15,10 @@
 
 struct job {
 	uv_work_t work;
-	struct fleet *fleet;
 	struct node *node;
 	node_fn *fn;
-	void *arg;
+	fleet_ended *ended;
+	void *arg, *ended_arg;
 	struct err *err;
 	uint64_t ms;
 	int failed;
@@ -37,8 +37,6 @@ struct fleet {
 	int last_signal; /* 0: none since fleet_take_signal */
 	void (*on_second)(void *arg);
 	void *on_second_arg;
-	fleet_ended *ended;
-	void *ended_arg;
 	uv_timer_t timer;
 	void (*tick)(void *arg); /* NULL: no ticks */
 	void *tick_arg;
@@ -128,9 +126,8 @@ static void job_done(uv_work_t *work, int status)
 		job->err->code = ERR_NONE;
 	else if (job->err->code == ERR_NONE)
 		err_set(job->err, ERR_BUG, "failed without an error message");
-	if (job->fleet->ended)
-		job->fleet->ended(job->fleet->ended_arg, job->node, job->ms,
-				  job->failed ? job->err : NULL);
+	if (job->ended)
+		job->ended(job->ended_arg, job->node, job->ms, job->failed ? job->err : NULL);
 }
 
 int fleet_each(struct fleet *fleet, node_fn *fn, void *arg, const bool only[], struct err errs[],
@@ -138,24 +135,22 @@ int fleet_each(struct fleet *fleet, node_fn *fn, void *arg, const bool only[], s
 {
 	int failed = 0;
 
-	fleet->ended = ended;
-	fleet->ended_arg = ended_arg;
 	for (size_t i = 0; i < fleet->count; i++) {
 		struct job *job = &fleet->jobs[i];
 		errs[i] = ERR_INIT;
 		if (only && !only[i])
 			continue;
-		*job = (struct job){ .fleet = fleet,
+		*job = (struct job){ .work.data = job,
 				     .node = fleet->nodes[i],
 				     .fn = fn,
+				     .ended = ended,
 				     .arg = arg,
+				     .ended_arg = ended_arg,
 				     .err = &errs[i] };
-		job->work.data = job;
 		if (uv_queue_work(&fleet->loop, &job->work, job_run, job_done))
 			abort();
 	}
 	uv_run(&fleet->loop, UV_RUN_DEFAULT); /* signal handles do not keep it alive */
-	fleet->ended = NULL;
 	for (size_t i = 0; i < fleet->count; i++)
 		failed |= errs[i].code != ERR_NONE;
 	return failed ? -1 : 0;

@@ -41,13 +41,7 @@ static int run_guarded(struct node *node, const char *const args[], const struct
 /* Programs that change nothing, whatever their arguments. */
 static bool is_read_only(const char *program)
 {
-	static const char *const programs[] = { "cat",        "df",    "du",   "grep", "ls",
-						"mountpoint", "pgrep", "stat", "test", "true" };
-
-	for (size_t i = 0; i < sizeof(programs) / sizeof(programs[0]); i++)
-		if (strcmp(program, programs[i]) == 0)
-			return true;
-	return false;
+	return text_among(program, " cat df du grep ls mountpoint pgrep stat test true ");
 }
 
 static int run_command(struct node *node, const char *const args[], const struct node_input *input,
@@ -159,15 +153,6 @@ int node_check_guard(struct node *node, uint64_t deadline, struct err *err)
 	return node->guard ? node_run(node, argv("true"), deadline, NULL, err) : 0;
 }
 
-/* DIR/.NAME.new, because kubelet ignores manifests whose name begins with a dot. */
-static char *temporary_name(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-	int dir = slash ? (int)(slash - path) : 0;
-
-	return mem_printf("%.*s/.%s.new", dir, path, slash ? slash + 1 : path);
-}
-
 static char *dir_of(const char *path)
 {
 	const char *slash = strrchr(path, '/');
@@ -183,7 +168,10 @@ static int write_file(struct node *node, const char *const command[],
 		      uint64_t deadline, struct err *err)
 {
 	const char *sync = input && input->fd < 0 ? "conv=fsync" : NULL;
-	scoped(mem) char *temporary = temporary_name(path);
+	const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+	const int dir = slash ? (int)(slash - path) : 0;
+	/* DIR/.NAME.new, because kubelet ignores manifests whose name begins with a dot. */
+	scoped(mem) char *temporary = mem_printf("%.*s/.%s.new", dir, path, name);
 	scoped(mem) char *of = mem_printf("of=%s", temporary);
 	const char *words[GUARDED_MAX] = { NULL };
 	size_t count = 0;

@@ -1,6 +1,7 @@
 /* A node keeps one session; when it breaks the next call opens another. */
 #include "node/node_ssh.h"
 
+#include "base/file.h"
 #include "base/log.h"
 #include "node/quote.h"
 
@@ -43,9 +44,8 @@ static int connect_session(struct node *node, uint64_t deadline, struct err *err
 	for (int retry = 0;
 	     !impl->ssh && impl->logged_in_before && err->code == ERR_SSH && retry < RETRIES;
 	     retry++) {
-		struct pollfd cancel = { node->cancel_fd, POLLIN, 0 };
 		log_at(2, "%s: %s; trying again", node->name, err->text);
-		if (poll(&cancel, 1, RETRY_MS) > 0 || now_ms() >= deadline)
+		if (file_wait_cancel(node->cancel_fd, RETRY_MS, NO_ERR) || now_ms() >= deadline)
 			break;
 		impl->ssh = ssh_open(&target, deadline, err);
 	}
@@ -64,8 +64,8 @@ static int probe_sudo(struct node *node, uint64_t deadline, struct err *err)
 	scoped(buf) struct buf errs = BUF_INIT(ERRORS_MAX);
 	int status;
 
-	if (ssh_run(impl->ssh, plain_shell, "sudo -n -- true", NULL, true, deadline, NULL, &errs,
-		    &status, err))
+	if (ssh_run(impl->ssh, plain_shell, "sudo -n -- true", NULL, NULL, true, deadline, NULL,
+		    &errs, &status, err))
 		return -1;
 	if (status == 0)
 		return 0;
@@ -84,8 +84,8 @@ static int probe_user(struct node *node, uint64_t deadline, struct err *err)
 	scoped(buf) struct buf out = BUF_INIT(ERRORS_MAX);
 	int status;
 
-	if (ssh_run(impl->ssh, plain_shell, "id -u", NULL, true, deadline, &out, NULL, &status,
-		    err))
+	if (ssh_run(impl->ssh, plain_shell, "id -u", NULL, NULL, true, deadline, &out, NULL,
+		    &status, err))
 		return -1;
 	if (status)
 		return err_set(err, ERR_REMOTE, "id -u: exit %d", status);
@@ -119,13 +119,11 @@ static int ssh_node_run(struct node *node, const char *const args[], const struc
 				       .ionice = node->low_priority && node->ionice,
 				       .seconds = (unsigned)ms_until(deadline) / 1000 + 1 };
 	const char *shell = impl->sudo ? sudo_shell : plain_shell;
+	const struct node_output *stream = node->output.to ? &node->output : NULL;
 	if (quote_command(args, &how, &line, err))
 		return -1;
-	if (node->output.to)
-		return ssh_stream(impl->ssh, shell, buf_str(&line), &node->output, deadline, errs,
-				  status, err);
-	return ssh_run(impl->ssh, shell, buf_str(&line), input, node->read_only, deadline, out,
-		       errs, status, err);
+	return ssh_run(impl->ssh, shell, buf_str(&line), input, stream, node->read_only, deadline,
+		       stream ? NULL : out, errs, status, err);
 }
 
 static int ssh_node_tunnel(struct node *node, const char *host, unsigned port, uint64_t deadline,

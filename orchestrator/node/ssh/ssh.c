@@ -37,7 +37,7 @@ void ssh_init(void)
 static void *keep_alive(void *arg)
 {
 	struct ssh *ssh = arg;
-	struct pollfd closing = { ssh->stop_read_fd, POLLIN, 0 };
+	struct pollfd closing = { ssh->stop_pipe[0], POLLIN, 0 };
 	sigset_t all;
 
 	sigfillset(&all); /* other threads handle signals */
@@ -54,26 +54,12 @@ static void *keep_alive(void *arg)
 
 static void start_keepalive(struct ssh *ssh)
 {
-	int ends[2];
-
 	libssh2_keepalive_config(ssh->session, 0, ALIVE_S);
-	if (file_pipe(ends))
+	if (file_pipe(ssh->stop_pipe) ||
+	    !pthread_create(&ssh->keepalive_thread, NULL, keep_alive, ssh))
 		return;
-	ssh->stop_read_fd = ends[0];
-	ssh->stop_write_fd = ends[1];
-	if (!pthread_create(&ssh->keepalive_thread, NULL, keep_alive, ssh))
-		return;
-	file_close(&ssh->stop_read_fd); /* not fatal: most sshds need no keepalives */
-	file_close(&ssh->stop_write_fd);
-}
-
-static void stop_keepalive(struct ssh *ssh)
-{
-	if (ssh->stop_read_fd < 0)
-		return;
-	close(ssh->stop_write_fd);
-	pthread_join(ssh->keepalive_thread, NULL);
-	file_close(&ssh->stop_read_fd);
+	file_close(&ssh->stop_pipe[0]); /* not fatal: most sshds need no keepalives */
+	file_close(&ssh->stop_pipe[1]);
 }
 
 /* One login attempt.  On failure *unsupported names the feature libssh2 lacks, or is NULL. */
@@ -82,7 +68,7 @@ static struct ssh *try_to_open(const struct ssh_target *target, bool by_command,
 {
 	struct ssh *ssh = mem_zalloc(sizeof(*ssh));
 
-	ssh->fd = ssh->proxy_errors = ssh->stop_read_fd = -1;
+	ssh->fd = ssh->proxy_errors = ssh->stop_pipe[0] = -1;
 	ssh->unsent = (struct buf)BUF_SECRET(UNSENT_MAX);
 	uv_mutex_init_recursive(&ssh->in_use);
 	ssh->cancel_fd = target->cancel_fd;
@@ -273,7 +259,11 @@ void ssh_close(struct ssh *ssh)
 {
 	if (!ssh)
 		return;
-	stop_keepalive(ssh);
+	if (ssh->stop_pipe[0] >= 0) {
+		close(ssh->stop_pipe[1]);
+		pthread_join(ssh->keepalive_thread, NULL);
+		close(ssh->stop_pipe[0]);
+	}
 	ssh_tunnel_close(ssh);
 	if (ssh->session) {
 		long rc;

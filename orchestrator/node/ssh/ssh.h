@@ -68,21 +68,15 @@ struct ssh *ssh_open(const struct ssh_target *target, uint64_t deadline, struct 
  * its standard input.  A command must leave no process behind that has its outputs open.
  * read_only: it changes nothing on the host.  That saves a round trip: before any other command the
  * host is asked whether it still answers.
+ * stream: takes the output of a read-only command, see node_stream; NULL: none.  Such a command
+ * gets SIGTERM when the session ends.
  *
  * 0 with *status, as the shell's $?.  -1: SSH (also when the exit status does not arrive), REMOTE,
  * FILE (the input cannot be read), TIMEOUT, CANCELLED.
  */
 int ssh_run(struct ssh *ssh, const char *program, const char *command,
-	    const struct node_input *input, bool read_only, uint64_t deadline, struct buf *out,
-	    struct buf *errs, int *status, struct err *err);
-
-/*
- * As ssh_run, for a read-only command whose output is streamed; see node_stream.  The command gets
- * SIGTERM when the session ends.
- */
-int ssh_stream(struct ssh *ssh, const char *program, const char *command,
-	       const struct node_output *output, uint64_t deadline, struct buf *errs, int *status,
-	       struct err *err);
+	    const struct node_input *input, const struct node_output *stream, bool read_only,
+	    uint64_t deadline, struct buf *out, struct buf *errs, int *status, struct err *err);
 
 /* A connection from the host to host:port; one at a time.  See node_tunnel. */
 int ssh_tunnel(struct ssh *ssh, const char *host, unsigned port, uint64_t deadline,

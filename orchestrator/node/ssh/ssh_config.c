@@ -165,15 +165,6 @@ static void read_option(struct arena *arena, const char *key, const char *value,
 		add_files(arena, &out->global_known_hosts, value);
 }
 
-static void read_options(struct arena *arena, const char *printed, struct options *out)
-{
-	for (char *rest = arena_strdup(arena, printed), *line; (line = strsep(&rest, "\n"));) {
-		const char *key = strsep(&line, " ");
-		if (line)
-			read_option(arena, key, line, out);
-	}
-}
-
 /*
  * The argv of an `ssh -W` that connects us through the last jump host, which it reaches through
  * those before it.  It never prompts, and notices when a jump host is gone.
@@ -182,16 +173,15 @@ static const char *const *proxy_by_jump(const struct ssh_settings *settings, con
 					const char *ssh, struct arena *arena,
 					const struct ssh_target *to)
 {
-	static const char *const options[] = { "-oBatchMode=yes", "-oConnectTimeout=10",
-					       "-oServerAliveInterval=15",
-					       "-oServerAliveCountMax=4" };
 	const char **argv = arena_alloc(arena, 16 * sizeof(*argv));
 	const char *comma = strrchr(jump, ','), *last = comma ? comma + 1 : jump;
 	size_t n = 0;
 
 	argv[n++] = ssh;
-	for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++)
-		argv[n++] = options[i];
+	argv[n++] = "-oBatchMode=yes";
+	argv[n++] = "-oConnectTimeout=10";
+	argv[n++] = "-oServerAliveInterval=15";
+	argv[n++] = "-oServerAliveCountMax=4";
 	if (settings->config) {
 		argv[n++] = "-F";
 		argv[n++] = settings->config;
@@ -323,15 +313,12 @@ static const char *master_command(const struct ssh_settings *settings, const cha
 }
 
 /* ssh takes a certificate from the file beside a key, too. */
-static bool has_certificate(const struct files *keys)
+static bool has_certificate(const struct files *keys, struct arena *arena)
 {
-	bool found = false;
-
-	for (size_t i = 0; i < keys->count && !found; i++) {
-		scoped(mem) char *path = mem_printf("%s-cert.pub", keys->path[i]);
-		found = !access(path, F_OK);
-	}
-	return found;
+	for (size_t i = 0; i < keys->count; i++)
+		if (!access(arena_printf(arena, "%s-cert.pub", keys->path[i]), F_OK))
+			return true;
+	return false;
 }
 
 static const char *key_of(const struct ssh_settings *settings, const char *host)
@@ -380,20 +367,20 @@ static int make_target(const struct ssh_settings *settings, const char *host,
 	if (ssh || settings->command)
 		to->master = master_command(settings, host, to, arena);
 	/* without the ssh program, libssh2 tries anyway: the key alone may be accepted */
-	to->unsupported = !to->master                                      ? NULL
-			  : settings->command                              ? ""
-			  : options->certificates || has_certificate(keys) ? "user certificates"
-			  : options->proxy_use_fdpass                      ? "ProxyUseFdpass"
-									   : NULL;
+	to->unsupported = !to->master         ? NULL
+			  : settings->command ? ""
+			  : options->certificates || has_certificate(keys, arena)
+				  ? "user certificates"
+			  : options->proxy_use_fdpass ? "ProxyUseFdpass"
+						      : NULL;
 	to->hash_known_hosts = options->hash_known_hosts;
 	to->agent = agent_socket(options->identity_agent, arena, to, host);
+	to->proxy = NULL;
 	if (options->proxy_jump)
 		to->proxy = proxy_by_jump(settings, options->proxy_jump, ssh, arena, to);
 	else if (options->proxy_command)
 		to->proxy = proxy_by_command(expand_tokens(arena, options->proxy_command, to, host),
 					     arena);
-	else
-		to->proxy = NULL;
 	return 0;
 }
 
@@ -402,7 +389,11 @@ int ssh_config_parse(const struct ssh_settings *settings, const char *host, cons
 {
 	struct options *options = arena_alloc(arena, sizeof(*options));
 
-	read_options(arena, printed, options);
+	for (char *rest = arena_strdup(arena, printed), *line; (line = strsep(&rest, "\n"));) {
+		const char *key = strsep(&line, " ");
+		if (line)
+			read_option(arena, key, line, options);
+	}
 	for (size_t i = 0; i < options->global_known_hosts.count; i++) /* ssh prints them first */
 		add_file(&options->user_known_hosts, options->global_known_hosts.path[i]);
 	return make_target(settings, host, options, ssh, arena, out, err);

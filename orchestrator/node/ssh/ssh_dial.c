@@ -45,12 +45,6 @@ static void set_keepalive(int fd)
 		setsockopt(fd, options[i].level, options[i].option, &options[i].value, sizeof(int));
 }
 
-/* Whether the host does not respond at all.  A host that refuses the connection is up. */
-static bool is_unreachable(int error)
-{
-	return error == EHOSTUNREACH || error == EHOSTDOWN || error == ETIMEDOUT;
-}
-
 /* Connects to one address: the socket, or -1. */
 static int connect_to_address(const struct addrinfo *ai, const struct ssh_target *target,
 			      uint64_t deadline, struct err *err)
@@ -71,9 +65,12 @@ static int connect_to_address(const struct addrinfo *ai, const struct ssh_target
 		err_set(err, ERR_TIMEOUT, "connect to %s port %u: no answer in time", target->host,
 			target->port);
 	} else if (error || getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len) || error) {
+		/* A host that refuses the connection is up. */
+		bool silent = error == EHOSTUNREACH || error == EHOSTDOWN || error == ETIMEDOUT;
+
 		errno = error;
-		err_errno(err, is_unreachable(error) ? ERR_TIMEOUT : ERR_SSH,
-			  "connect to %s port %u", target->host, target->port);
+		err_errno(err, silent ? ERR_TIMEOUT : ERR_SSH, "connect to %s port %u",
+			  target->host, target->port);
 	} else {
 		setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
 		set_keepalive(fd);
@@ -229,14 +226,7 @@ static bool is_refusal(const char *text, size_t len)
 	       memmem(text, len, "verification failed", 19);
 }
 
-/* Whether ssh says in this line why it could not connect. */
-static bool is_reason(const char *line, size_t len)
-{
-	return strncmp(line, "ssh: ", 5) == 0 || strncmp(line, "channel ", 8) == 0 ||
-	       is_refusal(line, len);
-}
-
-/* Drops what ssh prints after the last reason, so that this is the last line. */
+/* Drops what ssh prints after its last reason for not connecting, which is then the last line. */
 static void cut_after_reason(struct buf *errors)
 {
 	const char *text = buf_str(errors);
@@ -244,7 +234,8 @@ static void cut_after_reason(struct buf *errors)
 
 	for (size_t at = 0, len; at < errors->len; at += len + 1) {
 		len = strcspn(text + at, "\n");
-		if (is_reason(text + at, len))
+		if (strncmp(text + at, "ssh: ", 5) == 0 || strncmp(text + at, "channel ", 8) == 0 ||
+		    is_refusal(text + at, len))
 			end = at + len;
 	}
 	if (!end)

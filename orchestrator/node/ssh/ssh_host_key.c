@@ -184,9 +184,8 @@ static int check_host_key(struct ssh *ssh, const struct ssh_target *target,
 			  const struct known_hosts *known, struct err *err)
 {
 	size_t len = 0, line = 0;
-	int ignored;
 	unsigned port;
-	const char *key = libssh2_session_hostkey(ssh->session, &len, &ignored);
+	const char *key = libssh2_session_hostkey(ssh->session, &len, NULL);
 	const char *name = known_name(target, &port);
 	char type[64], fingerprint[64];
 

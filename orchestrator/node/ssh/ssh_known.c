@@ -127,76 +127,65 @@ static bool hosts_match(struct field hosts, const char *host)
 	return match;
 }
 
-/* Calls fn for each line of the host, until it returns true. */
-static void each_line(const char *text, size_t len, const char *host, unsigned port,
-		      bool (*fn)(void *arg, const struct known_line *line, size_t number),
-		      void *arg)
+/* What is left of a known_hosts text. */
+struct reader {
+	const char *at, *end;
+	size_t number; /* of the line that was read last, from 1 */
+};
+
+/* Moves on to the next line of the host.  False: there is none. */
+static bool next_line(struct reader *r, const char *host, unsigned port, struct known_line *out)
 {
-	const char *at = text, *end = text + len;
 	char name[HOST_MAX];
 
 	if (port == 22 || port == 0)
 		snprintf(name, sizeof(name), "%s", host);
 	else
 		snprintf(name, sizeof(name), "[%s]:%u", host, port);
-	for (size_t number = 1; at < end; number++) {
-		const char *newline = memchr(at, '\n', (size_t)(end - at));
-		const char *stop = newline ? newline : end;
-		struct known_line line;
-		if (parse_line(at, stop, &line) && hosts_match(line.hosts, name) &&
-		    fn(arg, &line, number))
-			return;
-		at = newline ? newline + 1 : end;
+	while (r->at < r->end) {
+		const char *start = r->at, *newline = memchr(start, '\n', (size_t)(r->end - start));
+
+		r->at = newline ? newline + 1 : r->end;
+		r->number++;
+		if (parse_line(start, newline ? newline : r->end, out) &&
+		    hosts_match(out->hosts, name))
+			return true;
 	}
-}
-
-struct check {
-	const char *type;
-	const void *blob;
-	size_t blob_len;
-	enum ssh_known answer;
-	size_t line;
-};
-
-static bool check_line(void *arg, const struct known_line *line, size_t number)
-{
-	struct check *check = arg;
-	scoped(buf) struct buf key = BUF_INIT(LINE_MAX_BYTES);
-
-	if (base64_decode(line->key.text, line->key.len, &key)) /* an old or broken line */
-		return false;
-	bool same = key.len == check->blob_len && memcmp(key.data, check->blob, key.len) == 0;
-	bool is_key = !line->revoked && !line->authority;
-
-	if (line->revoked && same)
-		check->answer = SSH_KNOWN_REVOKED;
-	else if (line->authority && check->answer != SSH_KNOWN_YES)
-		check->answer = SSH_KNOWN_AUTHORITY;
-	else if (is_key && same && field_is(line->type, check->type))
-		check->answer = SSH_KNOWN_YES;
-	else if (is_key && check->answer == SSH_KNOWN_NO)
-		check->answer = SSH_KNOWN_CHANGED;
-	else
-		return false;
-	check->line = number;
-	return line->revoked; /* otherwise a later line may still revoke */
+	return false;
 }
 
 enum ssh_known ssh_known_check(const char *text, size_t len, const char *host, unsigned port,
 			       const char *key_type, const void *blob, size_t blob_len,
 			       size_t *line)
 {
-	struct check check = { key_type, blob, blob_len, SSH_KNOWN_NO, 0 };
+	struct reader reader = { text, text + len, 0 };
+	enum ssh_known answer = SSH_KNOWN_NO;
+	struct known_line known;
 
-	each_line(text, len, host, port, check_line, &check);
-	*line = check.line;
-	return check.answer;
+	*line = 0;
+	/* after any other answer a later line may still revoke */
+	while (answer != SSH_KNOWN_REVOKED && next_line(&reader, host, port, &known)) {
+		scoped(buf) struct buf key = BUF_INIT(LINE_MAX_BYTES);
+
+		if (base64_decode(known.key.text, known.key.len, &key)) /* an old or broken line */
+			continue;
+		bool same = key.len == blob_len && memcmp(key.data, blob, key.len) == 0;
+		bool is_key = !known.revoked && !known.authority;
+
+		if (known.revoked && same)
+			answer = SSH_KNOWN_REVOKED;
+		else if (known.authority && answer != SSH_KNOWN_YES)
+			answer = SSH_KNOWN_AUTHORITY;
+		else if (is_key && same && field_is(known.type, key_type))
+			answer = SSH_KNOWN_YES;
+		else if (is_key && answer == SSH_KNOWN_NO)
+			answer = SSH_KNOWN_CHANGED;
+		else
+			continue;
+		*line = reader.number;
+	}
+	return answer;
 }
-
-struct types {
-	char *out;
-	size_t size;
-};
 
 static bool is_in_list(const char *list, struct field type)
 {
@@ -206,27 +195,20 @@ static bool is_in_list(const char *list, struct field type)
 	return strstr(all, one);
 }
 
-static bool add_type(void *arg, const struct known_line *line, size_t number)
-{
-	struct types *types = arg;
-	size_t used = strlen(types->out);
-
-	(void)number;
-	if (line->revoked || line->authority || is_in_list(types->out, line->type) ||
-	    used + line->type.len + 2 > types->size)
-		return false;
-	snprintf(types->out + used, types->size - used, "%s%.*s", used ? "," : "",
-		 (int)line->type.len, line->type.text);
-	return false;
-}
-
 void ssh_known_types(const char *text, size_t len, const char *host, unsigned port, char *out,
 		     size_t size)
 {
-	struct types types = { out, size };
+	struct reader reader = { text, text + len, 0 };
 
 	out[0] = '\0';
-	each_line(text, len, host, port, add_type, &types);
+	for (struct known_line line; next_line(&reader, host, port, &line);) {
+		size_t used = strlen(out);
+
+		if (!line.revoked && !line.authority && !is_in_list(out, line.type) &&
+		    used + line.type.len + 2 <= size)
+			snprintf(out + used, size - used, "%s%.*s", used ? "," : "",
+				 (int)line.type.len, line.type.text);
+	}
 }
 
 /* |1|base64(salt)|base64(HMAC-SHA1(salt, name)) */
@@ -249,19 +231,12 @@ static bool lacks_newline(int fd)
 	return size > 0 && pread(fd, &last, 1, size - 1) == 1 && last != '\n';
 }
 
-/* If this fails, opening the file says why. */
-static void make_dir_of(const char *path)
-{
-	scoped(mem) char *copy = mem_strdup(path);
-
-	mkdir(dirname(copy), 0700);
-}
-
 int ssh_known_add(const char *path, const char *name, bool hashed, const char *key, struct err *err)
 {
 	scoped(buf) struct buf line = BUF_INIT(NEW_LINE_MAX);
+	scoped(mem) char *copy = mem_strdup(path);
 
-	make_dir_of(path);
+	mkdir(dirname(copy), 0700); /* if this fails, opening the file says why */
 	scoped(fd) int fd = open(path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return err_errno(err, ERR_CONFIG, "%s", path);

@@ -66,11 +66,10 @@ static bool try_agent_keys(struct ssh *ssh, const struct ssh_target *target, LIB
 /* Configured keys go first: sshd ends the session after a few keys that it does not accept. */
 static bool login_by_agent(struct ssh *ssh, const struct ssh_target *target, struct err *err)
 {
-	LIBSSH2_AGENT *agent = NULL;
+	LIBSSH2_AGENT *agent =
+		text_same(target->agent, "") ? NULL : libssh2_agent_init(ssh->session);
 	bool accepted = false;
 
-	if (!target->agent || *target->agent)
-		agent = libssh2_agent_init(ssh->session);
 	if (!agent)
 		return false;
 	if (target->agent)

@@ -23,15 +23,6 @@ void packet_begin(struct ssh_sftp *sftp, enum packet type, const char *text)
 		packet_add_string(sftp, text, strlen(text));
 }
 
-static uint64_t number_at(const char *data, size_t bytes)
-{
-	uint64_t number = 0;
-
-	while (bytes--)
-		number = number << 8 | (uint8_t)*data++;
-	return number;
-}
-
 bool packet_is_cut(const struct ssh_sftp *sftp)
 {
 	return sftp->at > sftp->packet.len;
@@ -49,7 +40,7 @@ uint64_t packet_get_number(struct ssh_sftp *sftp, size_t bytes)
 {
 	const char *data = packet_get_bytes(sftp, bytes);
 
-	return data ? number_at(data, bytes) : 0;
+	return data ? mem_big_endian(data, bytes) : 0;
 }
 
 int packet_invalid(struct ssh_sftp *sftp, const char *what, struct err *err)
@@ -100,10 +91,10 @@ static int take_answer(struct ssh_sftp *sftp, uint32_t id)
 	struct buf *in = &sftp->in;
 
 	for (size_t at = 0, len; at + 4 <= in->len; at += 4 + len) {
-		len = number_at(in->data + at, 4);
+		len = mem_big_endian(in->data + at, 4);
 		if (len < 1 + 4 || len > PACKET_MAX)
 			return -1;
-		if (at + 4 + len > in->len || number_at(in->data + at + 4 + 1, 4) != id)
+		if (at + 4 + len > in->len || mem_big_endian(in->data + at + 4 + 1, 4) != id)
 			continue;
 		buf_clear(&sftp->packet);
 		buf_add(&sftp->packet, in->data + at + 4, len);

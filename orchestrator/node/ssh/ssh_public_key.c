@@ -20,11 +20,9 @@ static int decode_public(const char *text, struct buf *blob)
 
 int ssh_next_string(const char *data, size_t size, size_t *at, const char **out, size_t *len)
 {
-	const uint8_t *n = (const uint8_t *)data + *at;
-
 	if (size - *at < 4)
 		return -1;
-	*len = (size_t)n[0] << 24 | (size_t)n[1] << 16 | (size_t)n[2] << 8 | n[3];
+	*len = mem_big_endian(data + *at, 4);
 	*at += 4;
 	if (*len > size - *at)
 		return -1;

@@ -53,9 +53,8 @@ struct ssh {
 	int cancel_fd;              /* becomes readable on cancel; -1: none */
 	uint64_t deadline;          /* of the call that is running */
 	pthread_mutex_t in_use;     /* held by a call, or by the keepalive thread */
-	pthread_t keepalive_thread; /* runs while stop_read_fd >= 0 */
-	int stop_read_fd;           /* a pipe's read end; EOF stops that thread */
-	int stop_write_fd;          /* the pipe's write end */
+	pthread_t keepalive_thread; /* runs while stop_pipe[0] >= 0 */
+	int stop_pipe[2];           /* EOF stops that thread */
 	unsigned reads;             /* counts reads from the socket */
 	bool broken;                /* a call failed half-way: the session can only be closed */
 	struct ssh_tunnel *tunnel;  /* NULL: none is open */

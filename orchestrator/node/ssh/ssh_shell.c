@@ -189,14 +189,17 @@ static int start_shell(struct ssh *ssh, const char *program, struct exchange *x,
 	return err_add_last_line(err, buf_str(errs));
 }
 
-static int run_in_shell(struct ssh *ssh, const char *program, const char *command,
-			const struct node_input *input, const struct node_output *stream,
-			bool read_only, uint64_t deadline, struct buf *out, struct buf *errs,
-			int *status, struct err *err)
+int ssh_run(struct ssh *ssh, const char *program, const char *command,
+	    const struct node_input *input, const struct node_output *stream, bool read_only,
+	    uint64_t deadline, struct buf *out, struct buf *errs, int *status, struct err *err)
 {
 	scoped(buf) struct buf ping = BUF_INIT(LINE_MAX_BYTES), line = BUF_INIT(LINE_MAX_BYTES);
+	scoped(buf) struct buf watched = BUF_INIT(LINE_MAX_BYTES);
 	struct exchange x = { .stream = stream, .deadline = deadline };
 	uint8_t random[MARK_BYTES];
+	if (stream && quote_watched(command, &watched))
+		return err_set(err, ERR_BUG, "the command is too long");
+	command = stream ? watched.data : command;
 	SSH_CALL(ssh, stream ? deadline_sooner(deadline, stream->stall_ms) : deadline, err);
 
 	random_bytes(random, sizeof(random));
@@ -234,24 +237,4 @@ static int run_in_shell(struct ssh *ssh, const char *program, const char *comman
 	if (input)
 		ssh_channel_close(&ssh->shell);
 	return outcome == MARKED ? 0 : -1;
-}
-
-int ssh_run(struct ssh *ssh, const char *program, const char *command,
-	    const struct node_input *input, bool read_only, uint64_t deadline, struct buf *out,
-	    struct buf *errs, int *status, struct err *err)
-{
-	return run_in_shell(ssh, program, command, input, NULL, read_only, deadline, out, errs,
-			    status, err);
-}
-
-int ssh_stream(struct ssh *ssh, const char *program, const char *command,
-	       const struct node_output *output, uint64_t deadline, struct buf *errs, int *status,
-	       struct err *err)
-{
-	scoped(buf) struct buf watched = BUF_INIT(LINE_MAX_BYTES);
-
-	if (quote_watched(command, &watched))
-		return err_set(err, ERR_BUG, "the command is too long");
-	return run_in_shell(ssh, program, watched.data, NULL, output, true, deadline, NULL, errs,
-			    status, err);
 }

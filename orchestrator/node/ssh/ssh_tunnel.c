@@ -173,13 +173,11 @@ void ssh_tunnel_close(struct ssh *ssh)
 
 	if (!t)
 		return;
-	struct err err = ERR_INIT;
-	SSH_CALL(ssh, deadline_in(5000), &err);
+	SSH_CALL(ssh, deadline_in(5000), NO_ERR);
 	ssh->tunnel = NULL;
 	local_socket_close(&t->listener);
 	file_close(&t->local);
 	ssh_channel_close(&t->channel);
-	mem_wipe(&t->down, sizeof(t->down));
-	mem_wipe(&t->up, sizeof(t->up));
+	mem_wipe(t, sizeof(*t));
 	free(t);
 }

@@ -217,12 +217,9 @@ bool cluster_has_all_voters(const struct cluster *here, const char *const voters
 static uint64_t id_from_bytes(const void *data, size_t len)
 {
 	uint8_t sum[SHA1_SIZE];
-	uint64_t id = 0;
 
 	digest_sha1(data, len, sum);
-	for (size_t i = 0; i < 8; i++)
-		id = id << 8 | sum[i];
-	return id;
+	return mem_big_endian(sum, 8);
 }
 
 uint64_t member_id(const struct member *member, const char *token)

@@ -52,7 +52,7 @@ int etcd_alarm_decode(const void *data, size_t len, struct etcd_alarm_list *out,
 		found.kinds |= etcd_alarm_kind(alarm->kind);
 	}
 	if (bad || p.bad)
-		return err_set(err, ERR_ETCD, "Alarm: malformed response");
+		return grpc_malformed("Alarm", err);
 	*out = found;
 	return 0;
 }

@@ -91,30 +91,13 @@ struct response {
 	struct proto_field header[HEADER_FIELDS], field[RESPONSE_FIELDS];
 };
 
-static int malformed(const char *call, struct err *err)
-{
-	return err_set(err, ERR_ETCD, "%s: malformed response", call);
-}
-
 static int read_response(const void *data, size_t len, const char *call, struct response *out,
 			 struct err *err)
 {
 	const bool parsed = proto_read(data, len, out->field, RESPONSE_FIELDS);
 
 	proto_read(out->field[1].data, out->field[1].len, out->header, HEADER_FIELDS);
-	return parsed ? 0 : malformed(call, err);
-}
-
-static void add_error_text(char *out, size_t size, const struct proto_field *f)
-{
-	size_t len = strlen(out);
-
-	if (len && len < size - 3) {
-		memcpy(out + len, "; ", 3);
-		len += 2;
-	}
-	if (len < size - 1)
-		proto_text(f, out + len, size - len);
+	return parsed ? 0 : grpc_malformed(call, err);
 }
 
 /* "memberID:10276657743932975437 alarm:NOSPACE "; etcd omits the member 0. */
@@ -134,9 +117,14 @@ unsigned etcd_error_flag(const char *text, uint64_t own_id)
 
 static void read_status_error(const struct proto_field *f, struct etcd_status *s)
 {
+	size_t len = strlen(s->errors);
 	char text[256];
 
-	add_error_text(s->errors, sizeof(s->errors), f);
+	if (len && len < sizeof(s->errors) - 3) {
+		memcpy(s->errors + len, "; ", 3);
+		len += 2;
+	}
+	proto_text(f, s->errors + len, sizeof(s->errors) - len);
 	proto_text(f, text, sizeof(text));
 	s->error_flags |= etcd_error_flag(text, s->member_id);
 }
@@ -226,7 +214,7 @@ int etcd_members_decode(const void *data, size_t len, struct etcd_members *out, 
 			return err_set(err, ERR_ETCD, "MemberList: more than %d members",
 				       CLUSTER_MEMBERS_MAX);
 		if (!read_member(&f, &found.list[found.count++]))
-			return malformed("MemberList", err);
+			return grpc_malformed("MemberList", err);
 	}
 	*out = found;
 	return 0;
@@ -313,7 +301,7 @@ int etcd_get_value(struct etcd_client *client, const char *key, uint64_t deadlin
 	    read_response(buf_str(&answer), answer.len, "Range", &r, err))
 		return -1;
 	if (!proto_read(r.field[2].data, r.field[2].len, kv, 6))
-		return malformed("Range", err);
+		return grpc_malformed("Range", err);
 	if (kv[5].len && buf_add(out, kv[5].data, kv[5].len))
 		return err_set(err, ERR_ETCD, "the value is larger than %zu bytes", out->max);
 	*found = r.field[2].type == 2;
@@ -330,29 +318,23 @@ int etcd_put(struct etcd_client *client, const char *key, const char *value, uin
 	return call_for_revision(client, "/etcdserverpb.KV/Put", &message, deadline, revision, err);
 }
 
-static int call_without_result(struct etcd_client *client, const char *method,
-			       const struct buf *message, uint64_t deadline, struct err *err)
-{
-	scoped(buf) struct buf answer = BUF_INIT(64 * 1024);
-
-	return grpc_unary(client, method, message, true, deadline, &answer, err);
-}
-
 int etcd_delete(struct etcd_client *client, const char *key, uint64_t deadline, struct err *err)
 {
-	scoped(buf) struct buf message = BUF_INIT(4096);
+	scoped(buf) struct buf message = BUF_INIT(4096), answer = BUF_INIT(64 * 1024);
 
 	proto_add_bytes(&message, 1, key, strlen(key));
-	return call_without_result(client, "/etcdserverpb.KV/DeleteRange", &message, deadline, err);
+	return grpc_unary(client, "/etcdserverpb.KV/DeleteRange", &message, true, deadline, &answer,
+			  err);
 }
 
 int etcd_compact(struct etcd_client *client, uint64_t revision, uint64_t deadline, struct err *err)
 {
-	scoped(buf) struct buf message = BUF_INIT(64);
+	scoped(buf) struct buf message = BUF_INIT(64), answer = BUF_INIT(64 * 1024);
 
 	proto_add_varint(&message, 1, revision);
 	proto_add_varint(&message, 2, 1); /* physical */
-	if (call_without_result(client, "/etcdserverpb.KV/Compact", &message, deadline, err) &&
+	if (grpc_unary(client, "/etcdserverpb.KV/Compact", &message, true, deadline, &answer,
+		       err) &&
 	    err->cause != CAUSE_COMPACTED)
 		return -1;
 	*err = ERR_INIT;
@@ -361,18 +343,18 @@ int etcd_compact(struct etcd_client *client, uint64_t revision, uint64_t deadlin
 
 int etcd_defragment(struct etcd_client *client, uint64_t deadline, struct err *err)
 {
-	struct buf nothing = BUF_INIT(1);
+	scoped(buf) struct buf nothing = BUF_INIT(1), answer = BUF_INIT(64 * 1024);
 
-	return call_without_result(client, "/etcdserverpb.Maintenance/Defragment", &nothing,
-				   deadline, err);
+	return grpc_unary(client, "/etcdserverpb.Maintenance/Defragment", &nothing, true, deadline,
+			  &answer, err);
 }
 
 int etcd_move_leader(struct etcd_client *client, uint64_t member_id, uint64_t deadline,
 		     struct err *err)
 {
-	scoped(buf) struct buf message = BUF_INIT(64);
+	scoped(buf) struct buf message = BUF_INIT(64), answer = BUF_INIT(64 * 1024);
 
 	proto_add_varint(&message, 1, member_id);
-	return call_without_result(client, "/etcdserverpb.Maintenance/MoveLeader", &message,
-				   deadline, err);
+	return grpc_unary(client, "/etcdserverpb.Maintenance/MoveLeader", &message, true, deadline,
+			  &answer, err);
 }

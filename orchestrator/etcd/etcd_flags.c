@@ -3,16 +3,12 @@
 /* In bytes; large enough that etcd starts on a database that had reached its quota. */
 static const uint64_t QUOTA_MIN = 8ull << 30;
 
-static bool is_tls(const char *url)
-{
-	return strncmp(url, "https://", 8) == 0;
-}
-
 size_t etcd_flags(struct arena *arena, const struct member *m, const struct etcd_scratch *scratch,
 		  const char *out[ETCD_FLAGS_MAX])
 {
 	uint64_t quota = 2 * scratch->db_size > QUOTA_MIN ? 2 * scratch->db_size : QUOTA_MIN;
-	const bool clients = is_tls(m->client_url), peers = is_tls(m->peer_url);
+	const bool clients = strncmp(m->client_url, "https://", 8) == 0;
+	const bool peers = strncmp(m->peer_url, "https://", 8) == 0;
 	const struct {
 		const char *flag, *value; /* NULL: the flag is left out */
 	} pairs[] = {

@@ -29,7 +29,7 @@ static void add_bucket(struct histogram *h, const char *labels, double count)
 }
 
 /* Interpolates linearly within the bucket, like Prometheus' histogram_quantile. */
-static double quantile_seconds(const struct histogram *h)
+static uint64_t quantile_ms(const struct histogram *h)
 {
 	double wanted = h->count ? QUANTILE * h->counts[h->count - 1] : 0;
 	size_t i = 0;
@@ -38,15 +38,10 @@ static double quantile_seconds(const struct histogram *h)
 		return 0;
 	while (h->counts[i] < wanted)
 		i++;
-	double from = i ? h->limits[i - 1] : 0, before = i ? h->counts[i - 1] : 0;
-	if (i == h->count - 1) /* the +Inf bucket */
-		return from;
-	return from + (h->limits[i] - from) * (wanted - before) / (h->counts[i] - before);
-}
-
-static uint64_t quantile_ms(const struct histogram *h)
-{
-	return (uint64_t)(quantile_seconds(h) * 1000 + 0.999);
+	double seconds = i ? h->limits[i - 1] : 0, before = i ? h->counts[i - 1] : 0;
+	if (i < h->count - 1) /* not the +Inf bucket */
+		seconds += (h->limits[i] - seconds) * (wanted - before) / (h->counts[i] - before);
+	return (uint64_t)(seconds * 1000 + 0.999);
 }
 
 /* NAME{LABELS} VALUE, or NAME VALUE */
@@ -102,7 +97,7 @@ int etcd_metrics(struct etcd_client *client, uint64_t deadline, struct etcd_metr
 					.body_max = METRICS_MAX };
 	scoped(http_answer) struct http_answer answer;
 
-	if (etcd_client_do(client, "/metrics", &request, &answer, err))
+	if (etcd_client_do(client, "/metrics", &request, &answer, 1, err))
 		return -1;
 	if (answer.status != 200)
 		return err_set(err, ERR_ETCD, "/metrics: HTTP %ld", answer.status);

@@ -14,11 +14,6 @@ enum {
 	MESSAGE_MAX = 256 * 1024 * 1024,
 };
 
-static int refuse_answer(const char *method, struct err *err)
-{
-	return err_set(err, ERR_ETCD, "%s: malformed response", method);
-}
-
 static uint64_t header_revision(const void *data, size_t len)
 {
 	return proto_in(proto_get(data, len, 1), 3).value;
@@ -103,7 +98,7 @@ int etcd_records_page(struct etcd_client *client, const struct etcd_range *range
 	if (!out->revision)
 		out->revision = header_revision(buf_str(&answer), answer.len);
 	const bool more = proto_get(buf_str(&answer), answer.len, 3).value;
-	return p.bad || (more && out->count == before) ? refuse_answer("KV/Range", err) : more;
+	return p.bad || (more && out->count == before) ? grpc_malformed("KV/Range", err) : more;
 }
 
 int etcd_records_list(struct etcd_client *client, const char *prefix, uint64_t revision,
@@ -148,10 +143,10 @@ static int fetch_some(struct etcd_client *client, struct etcd_record *const reco
 		const struct proto_field kv = proto_in(proto_in(f, 1), 2);
 		if (done == count || !etcd_record_decode(arena, kv.data, kv.len, true, &got) ||
 		    strcmp(got.key, records[done]->key) != 0)
-			return refuse_answer("KV/Txn", err);
+			return grpc_malformed("KV/Txn", err);
 		*records[done++] = got;
 	}
-	return done == count ? 0 : refuse_answer("KV/Txn", err);
+	return done == count ? 0 : grpc_malformed("KV/Txn", err);
 }
 
 int etcd_records_fetch(struct etcd_client *client, struct etcd_record *const records[],
@@ -207,7 +202,7 @@ static int on_watch_message(void *arg, const void *data, size_t len, struct err 
 	if (!watch->last)
 		watch->last = header_revision(data, len);
 	if (p.bad || !watch->last)
-		return refuse_answer("Watch", err);
+		return grpc_malformed("Watch", err);
 	watch->compacted = proto_get(data, len, 5).value;
 	if (!watch->compacted && proto_get(data, len, 4).value) {
 		f = proto_get(data, len, 6);
@@ -249,7 +244,7 @@ int etcd_history(struct etcd_client *client,
 		if (!watch.ended)
 			return -1;
 		if (watch.compacted && watch.compacted <= *oldest)
-			return refuse_answer("Watch", err);
+			return grpc_malformed("Watch", err);
 		if (watch.compacted)
 			*oldest = watch.seen = watch.compacted;
 	} while (watch.compacted && watch.seen < watch.last);
@@ -299,7 +294,7 @@ static int on_written(void *arg, const void *data, size_t len, struct err *err)
 	const uint64_t revision = header_revision(data, len);
 
 	write->revision = proto_get(data, len, 2).value ? revision : 0;
-	return revision ? 0 : refuse_answer("KV/Txn", err);
+	return revision ? 0 : grpc_malformed("KV/Txn", err);
 }
 
 /*
@@ -328,7 +323,7 @@ static int write_some(struct etcd_client *client, struct etcd_write writes[], si
 		if (writes[i].revision != UNANSWERED)
 			continue;
 		writes[i].revision = 0;
-		failed = failed ? failed : refuse_answer("KV/Txn", err);
+		failed = failed ? failed : grpc_malformed("KV/Txn", err);
 	}
 	return failed;
 }

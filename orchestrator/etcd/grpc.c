@@ -2,11 +2,6 @@
 
 enum { HEAD = 5 };
 
-static size_t frame_len(const unsigned char *head)
-{
-	return (size_t)head[1] << 24 | (size_t)head[2] << 16 | (size_t)head[3] << 8 | head[4];
-}
-
 /* Each compressed message is a gzip stream of its own. */
 static int use_compressed(const struct grpc_frames *frames, const void *data, size_t len,
 			  struct err *err)
@@ -27,7 +22,7 @@ static ssize_t use_frames(struct grpc_frames *frames, const unsigned char *data,
 	size_t at = 0;
 
 	while (len - at >= HEAD) {
-		size_t size = frame_len(data + at);
+		size_t size = mem_big_endian(data + at + 1, 4);
 		if (data[at] > (frames->gunzip ? 1 : 0))
 			return err_set(err, ERR_ETCD, "etcd sent an unexpected compressed message");
 		if (size > frames->max)
@@ -119,9 +114,8 @@ static const char *short_name(const char *path)
 	return dot ? dot + 1 : path;
 }
 
-static int send_requests(struct etcd_client *client, const char *path,
-			 struct http_request requests[], struct http_answer answers[], size_t count,
-			 struct err *err)
+int etcd_client_do(struct etcd_client *client, const char *path, struct http_request requests[],
+		   struct http_answer answers[], size_t count, struct err *err)
 {
 	scoped(mem) char *url = mem_printf("%s%s", client->url, path);
 	struct http_carrier carrier;
@@ -154,12 +148,6 @@ static int send_requests(struct etcd_client *client, const char *path,
 		err->code = ERR_ETCD;
 	node_tunnel_close(client->node);
 	return failed ? err_in(err, "%s", short_name(path)) : 0;
-}
-
-int etcd_client_do(struct etcd_client *client, const char *path, struct http_request *request,
-		   struct http_answer *answer, struct err *err)
-{
-	return send_requests(client, path, request, answer, 1, err);
 }
 
 /* What a request points to while it runs. */
@@ -208,7 +196,7 @@ int grpc_do_all(struct etcd_client *client, const struct grpc_call calls[], size
 
 	for (size_t i = 0; i < count; i++)
 		requests[i] = request_for(&calls[i], &streams[i]);
-	int failed = send_requests(client, calls->method, requests, answers, count, err);
+	int failed = etcd_client_do(client, calls->method, requests, answers, count, err);
 	for (size_t i = 0; i < count; i++) {
 		failed = failed || check_answer(short_name(calls->method), &answers[i],
 						&streams[i].frames, err);

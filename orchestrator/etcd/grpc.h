@@ -19,12 +19,12 @@ struct etcd_client {
 };
 
 /*
- * http_do() through the tunnel to the member: fills in url (from `path`), carrier, proxy, tls and
- * cancel_fd.  -1: ETCD, UNSAFE (the node is reached directly, without TLS), TIMEOUT, CANCELLED,
+ * http_do_all() through the tunnel to the member: fills in url (from `path`), carrier, proxy, tls
+ * and cancel_fd.  -1: ETCD, UNSAFE (the node is reached directly, without TLS), TIMEOUT, CANCELLED,
  * SSH.
  */
-int etcd_client_do(struct etcd_client *client, const char *path, struct http_request *request,
-		   struct http_answer *answer, struct err *err);
+int etcd_client_do(struct etcd_client *client, const char *path, struct http_request requests[],
+		   struct http_answer answers[], size_t count, struct err *err);
 
 /* Cuts a byte stream into messages and calls on_message for each. */
 struct grpc_frames {
@@ -68,3 +68,6 @@ int grpc_do_all(struct etcd_client *client, const struct grpc_call calls[], size
  */
 int grpc_unary(struct etcd_client *client, const char *method, const struct buf *message,
 	       bool has_leader, uint64_t deadline, struct buf *answer, struct err *err);
+
+/* For an answer that cannot be decoded.  Returns -1 (ETCD). */
+#define grpc_malformed(call, err) err_set(err, ERR_ETCD, "%s: malformed response", call)

@@ -2,13 +2,6 @@
 
 #include <ctype.h>
 
-static int compare_name(const char *known, const char *name, size_t len)
-{
-	int order = strncmp(known, name, len);
-
-	return order ? order : known[len] != '\0';
-}
-
 /* The index of a name, or the index where it belongs. */
 static size_t find_index(const struct name_set *set, const char *name, size_t len, bool *found)
 {
@@ -17,8 +10,9 @@ static size_t find_index(const struct name_set *set, const char *name, size_t le
 	*found = false;
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
-		int order = compare_name(set->list[middle], name, len);
-		if (!order) {
+		int order = strncmp(set->list[middle], name, len);
+
+		if (!order && !set->list[middle][len]) {
 			*found = true;
 			return middle;
 		}

@@ -28,41 +28,33 @@ static bool read_fixed(struct proto *p, size_t size, uint64_t *out)
 	return true;
 }
 
-bool proto_next(struct proto *p, struct proto_field *field)
+static bool read_field(struct proto *p, struct proto_field *field)
 {
 	uint64_t key, len;
-	bool ok = false;
 
+	*field = (struct proto_field){ 0 };
+	if (!read_varint(p, &key) || !(key >> 3) || key >> 3 >= 1u << 29)
+		return false;
+	field->number = (unsigned)(key >> 3);
+	field->type = (unsigned)key & 7;
+	if (field->type == 0)
+		return read_varint(p, &field->value);
+	if (field->type == 1 || field->type == 5)
+		return read_fixed(p, field->type == 1 ? 8 : 4, &field->value);
+	if (field->type != 2 || !read_varint(p, &len) || len > (size_t)(p->end - p->at))
+		return false;
+	field->data = p->at;
+	field->len = (size_t)len;
+	p->at += len;
+	return true;
+}
+
+bool proto_next(struct proto *p, struct proto_field *field)
+{
 	if (p->at >= p->end || p->bad)
 		return false;
-	*field = (struct proto_field){ 0 };
-	if (read_varint(p, &key) && key >> 3 && key >> 3 < 1u << 29) {
-		field->number = (unsigned)(key >> 3);
-		field->type = (unsigned)key & 7;
-		switch (field->type) {
-		case 0:
-			ok = read_varint(p, &field->value);
-			break;
-		case 1:
-			ok = read_fixed(p, 8, &field->value);
-			break;
-		case 5:
-			ok = read_fixed(p, 4, &field->value);
-			break;
-		case 2:
-			ok = read_varint(p, &len) && len <= (size_t)(p->end - p->at);
-			if (ok) {
-				field->data = p->at;
-				field->len = (size_t)len;
-				p->at += len;
-			}
-			break;
-		default:
-			break;
-		}
-	}
-	p->bad = !ok;
-	return ok;
+	p->bad = !read_field(p, field);
+	return !p->bad;
 }
 
 bool proto_read(const void *data, size_t len, struct proto_field out[], size_t count)

@@ -47,16 +47,6 @@ struct settings settings_new(struct arena *arena, const char *source, const char
 				  .view = directory };
 }
 
-/*
- * pflag joins the values of these flags when they come several times.  Of any other flag the last
- * one counts.
- */
-static bool is_cumulative(const char *flag)
-{
-	return text_among(flag,
-			  " etcd-servers etcd-servers-overrides feature-gates runtime-config ");
-}
-
 /* The value of --flag=value or --flag value at this word; NULL if the word is another flag. */
 static const char *value_from_word(const struct tree *at, const char *flag)
 {
@@ -126,7 +116,9 @@ static const char *value_from_config(const struct tree *config, const char *flag
 
 const char *settings_get(const struct settings *s, const char *flag)
 {
-	const bool cumulative = is_cumulative(flag);
+	/* pflag joins the values of these flags when they are repeated.  Else the last counts. */
+	const bool cumulative = text_among(
+		flag, " etcd-servers etcd-servers-overrides feature-gates runtime-config ");
 	const char *found = NULL;
 
 	if (s->config)

@@ -103,28 +103,29 @@ void bolt_map_release(struct bolt_map *map)
 	*map = (struct bolt_map){ 0 };
 }
 
-static int check_count(const struct bolt_page *page, struct err *err)
+/* Copies the page to *out, if its elements fit into it. */
+static int accept_page(const struct bolt_page *page, struct bolt_page *out, struct err *err)
 {
 	if ((uint64_t)page->count * BOLT_ELEMENT > page->len - BOLT_HEADER)
 		return err_set(err, ERR_CORRUPT, "page %llu (byte %llu) has too many elements: %u",
 			       (unsigned long long)page->id, (unsigned long long)page->offset,
 			       page->count);
+	*out = *page;
 	return 0;
 }
 
 int bolt_page_get(const struct bolt_map *map, uint64_t id, struct bolt_page *out, struct err *err)
 {
 	struct bolt_page page = { .id = id };
-	uint64_t pages = map->meta->pages, stored_id;
-	unsigned flags;
+	uint64_t pages = map->meta->pages;
 
 	if (id < 2 || id >= pages)
 		return err_set(err, ERR_CORRUPT, "page %llu does not exist",
 			       (unsigned long long)id);
 	page.offset = id * map->page_size;
 	page.data = map->data + page.offset;
-	stored_id = bolt_u64(page.data);
-	flags = bolt_u16(page.data + 8);
+	const uint64_t stored_id = bolt_u64(page.data);
+	const unsigned flags = bolt_u16(page.data + 8);
 	page.count = bolt_u16(page.data + 10);
 	page.pages = 1 + (uint64_t)bolt_u32(page.data + 12);
 	if (stored_id != id)
@@ -143,10 +144,7 @@ int bolt_page_get(const struct bolt_map *map, uint64_t id, struct bolt_page *out
 			(unsigned long long)page.pages);
 	page.branch = flags == BOLT_FLAG_BRANCH;
 	page.len = page.pages * map->page_size;
-	if (check_count(&page, err))
-		return -1;
-	*out = page;
-	return 0;
+	return accept_page(&page, out, err);
 }
 
 int bolt_page_inline(const struct bolt_map *map, struct bolt_slice value, struct bolt_page *out,
@@ -165,37 +163,28 @@ int bolt_page_inline(const struct bolt_map *map, struct bolt_slice value, struct
 		return err_set(err, ERR_CORRUPT,
 			       "an inline bucket (byte %llu) is not a leaf: flags 0x%x",
 			       (unsigned long long)page.offset, bolt_u16(page.data + 8));
-	if (check_count(&page, err))
-		return -1;
-	*out = page;
-	return 0;
+	return accept_page(&page, out, err);
 }
 
-static bool read_leaf(const uint8_t *e, uint64_t room, struct bolt_element *out)
+/* `room`: the bytes from the element to the end of its page. */
+static bool read_element(const uint8_t *e, bool branch, uint64_t room, struct bolt_element *out)
 {
-	uint64_t pos = bolt_u32(e + 4), ksize = bolt_u32(e + 8), vsize = bolt_u32(e + 12);
+	const uint8_t *sizes = branch ? e : e + 4;
+	uint64_t pos = bolt_u32(sizes), ksize = bolt_u32(sizes + 4);
+	uint64_t vsize = branch ? 0 : bolt_u32(sizes + 8);
 
 	/* each is less than 2^32: the sum cannot wrap */
 	if (pos + ksize + vsize > room)
 		return false;
-	out->flags = bolt_u32(e);
+	if (branch) {
+		out->child = bolt_u64(e + 8);
+	} else {
+		out->flags = bolt_u32(e);
+		out->value = (struct bolt_slice){ e + pos + ksize, (size_t)vsize };
+	}
 	out->key = (struct bolt_slice){ e + pos, (size_t)ksize };
-	out->value = (struct bolt_slice){ e + pos + ksize, (size_t)vsize };
 	out->start = pos;
 	out->stop = pos + ksize + vsize;
-	return true;
-}
-
-static bool read_branch(const uint8_t *e, uint64_t room, struct bolt_element *out)
-{
-	uint64_t pos = bolt_u32(e), ksize = bolt_u32(e + 4);
-
-	if (pos + ksize > room)
-		return false;
-	out->key = (struct bolt_slice){ e + pos, (size_t)ksize };
-	out->child = bolt_u64(e + 8);
-	out->start = pos;
-	out->stop = pos + ksize;
 	return true;
 }
 
@@ -206,7 +195,7 @@ bool bolt_element_get(const struct bolt_map *map, const struct bolt_page *page, 
 	const uint8_t *e = page->data + base;
 
 	*out = (struct bolt_element){ .at = (uint64_t)(e - map->data) };
-	if (!(page->branch ? read_branch : read_leaf)(e, page->len - base, out))
+	if (!read_element(e, page->branch, page->len - base, out))
 		return false;
 	out->start += base;
 	out->stop += base;
@@ -217,7 +206,7 @@ bool bolt_element_at(const struct bolt_map *map, uint64_t at, struct bolt_elemen
 {
 	*out = (struct bolt_element){ .at = at };
 	return at < map->size && map->size - at >= BOLT_ELEMENT &&
-	       read_leaf(map->data + at, map->size - at, out);
+	       read_element(map->data + at, false, map->size - at, out);
 }
 
 int bolt_compare(struct bolt_slice a, struct bolt_slice b)

@@ -61,7 +61,12 @@ static void add_link(struct links *links, uint64_t page, uint64_t to)
 		links->room = links->room ? links->room * 2 : 64;
 		links->list = mem_grow(links->list, links->room * sizeof(*links->list));
 	}
-	links->list[links->count++] = (struct link){ page, to };
+	size_t at = links->count++;
+
+	/* A key from an overflow page comes late: later pages may already be in the list. */
+	for (; at && links->list[at - 1].page > page; at--)
+		links->list[at] = links->list[at - 1];
+	links->list[at] = (struct link){ page, to };
 }
 
 static int compare_page(const void *a, const void *b)
@@ -95,8 +100,7 @@ void bolt_stream_free(struct bolt_stream *s)
 		return;
 	mem_wipe(s->head, HEAD);
 	free(s->head);
-	if (s->image)
-		munmap(s->image, (size_t)(s->pages * s->page_size));
+	mem_unmap(s->image, (size_t)(s->pages * s->page_size));
 	free(s->finished.list);
 	free(s->last.list);
 	free(s->children.list);
@@ -192,19 +196,10 @@ static void read_pending_keys(struct bolt_stream *s, const uint8_t *page)
 			p->bytes[p->have] = page[p->offset + p->have - start];
 			p->have++;
 		}
-		if (p->have < BOLT_REVISION) {
+		if (p->have < BOLT_REVISION)
 			s->pending[kept++] = *p;
-			continue;
-		}
-		uint64_t revision = bolt_big_u64(p->bytes);
-		if (revision >=
-		    s->min_revision) { /* Keep the list sorted: later pages may already be in it. */
-			size_t at = s->leaves.count;
-			add_link(&s->leaves, p->page, revision);
-			for (; at && s->leaves.list[at - 1].page > p->page; at--)
-				s->leaves.list[at] = s->leaves.list[at - 1];
-			s->leaves.list[at] = (struct link){ p->page, revision };
-		}
+		else if (bolt_big_u64(p->bytes) >= s->min_revision)
+			add_link(&s->leaves, p->page, bolt_big_u64(p->bytes));
 	}
 	s->pending_count = kept;
 }
@@ -291,11 +286,9 @@ static void read_page(struct bolt_stream *s, const uint8_t *page)
 		return;
 	if (flags == BOLT_FLAG_BRANCH) {
 		read_branch(s, page, count);
+	} else if (flags == BOLT_FLAG_LEAF && bolt_u32(page + BOLT_HEADER) == BOLT_IS_BUCKET) {
+		read_buckets(s, page, count);
 	} else if (flags == BOLT_FLAG_LEAF) {
-		if (bolt_u32(page + BOLT_HEADER) == BOLT_IS_BUCKET) {
-			read_buckets(s, page, count);
-			return;
-		}
 		read_last_key(s, page, count, bolt_u32(page + 12));
 		read_compactions(s, page, s->page_size);
 	}
@@ -405,15 +398,18 @@ static int find_age(const struct bolt_stream *s, struct bolt_age *out, struct er
 		return err_set(err, ERR_CORRUPT,
 			       "the database is older than revision %llu, or damaged",
 			       (unsigned long long)s->min_revision);
-	*out = (struct bolt_age){ bolt_newest(revision, compacted), compacted,
+	revision = bolt_newest(revision, compacted);
+	if (revision < s->min_revision)
+		return err_set(err, ERR_CORRUPT,
+			       "the database is at revision %llu, older than %llu",
+			       (unsigned long long)revision, (unsigned long long)s->min_revision);
+	*out = (struct bolt_age){ revision, compacted,
 				  find_compaction(s, &s->finished, s->root, 0) };
 	return 0;
 }
 
 int bolt_stream_age(struct bolt_stream *s, uint64_t db_size, struct bolt_age *out, struct err *err)
 {
-	struct bolt_age found;
-
 	if (!s->page_size && !s->bad) {
 		read_metas(s);
 		if (s->page_size)
@@ -428,14 +424,7 @@ int bolt_stream_age(struct bolt_stream *s, uint64_t db_size, struct bolt_age *ou
 			"the database has %llu bytes, but should have %llu pages of %llu bytes",
 			(unsigned long long)db_size, (unsigned long long)s->pages,
 			(unsigned long long)s->page_size);
-	if (find_age(s, &found, err))
-		return -1;
-	if (found.revision < s->min_revision)
-		return err_set(
-			err, ERR_CORRUPT, "the database is at revision %llu, older than %llu",
-			(unsigned long long)found.revision, (unsigned long long)s->min_revision);
-	*out = found;
-	return 0;
+	return find_age(s, out, err);
 }
 
 int bolt_stream_members(const struct bolt_stream *s, struct bolt_map *out, struct err *err)

@@ -11,7 +11,7 @@ struct walk {
 	const struct bolt_map *map;
 	const struct bolt_visitor *visitor;
 	const char *only;
-	struct bolt_slice bucket;
+	struct bolt_slice bucket; /* stays set after an error, for its message */
 	uint64_t pages_left;
 	uint64_t held; /* pages read since memory was given back */
 };
@@ -25,24 +25,14 @@ struct position {
 static int walk_page(struct walk *w, const struct bolt_page *page, const struct position *position,
 		     struct err *err);
 
-static int add_bucket_name(const struct walk *w, struct err *err)
-{
-	int shown = w->bucket.len < NAME_SHOWN ? (int)w->bucket.len : NAME_SHOWN;
-
-	if (!w->bucket.data)
-		return -1;
-	return err_in(err, "bucket \"%.*s\"", shown, (const char *)w->bucket.data);
-}
-
 static int set_damage_error(const struct walk *w, const struct bolt_page *page, unsigned i,
 			    const char *what, struct err *err)
 {
 	uint64_t at = page->offset + BOLT_HEADER + (uint64_t)i * BOLT_ELEMENT;
 
-	err_set(err, ERR_CORRUPT, "page %llu, element %u (byte %llu): %s",
-		(unsigned long long)(page->id ? page->id : page->offset / w->map->page_size), i,
-		(unsigned long long)at, what);
-	return add_bucket_name(w, err);
+	return err_set(err, ERR_CORRUPT, "page %llu, element %u (byte %llu): %s",
+		       (unsigned long long)(page->id ? page->id : page->offset / w->map->page_size),
+		       i, (unsigned long long)at, what);
 }
 
 /*
@@ -74,15 +64,13 @@ static int walk_page_number(struct walk *w, uint64_t id, const struct position *
 {
 	struct bolt_page page;
 
-	if (bolt_page_get(w->map, id, &page, err))
-		return add_bucket_name(w, err);
-	if (w->visitor->page && w->visitor->page(w->visitor->arg, &page, err))
-		return add_bucket_name(w, err);
-	if (page.pages > w->pages_left) {
-		err_set(err, ERR_CORRUPT, "page %llu (byte %llu) or an earlier page is used twice",
-			(unsigned long long)id, (unsigned long long)page.offset);
-		return add_bucket_name(w, err);
-	}
+	if (bolt_page_get(w->map, id, &page, err) ||
+	    (w->visitor->page && w->visitor->page(w->visitor->arg, &page, err)))
+		return -1;
+	if (page.pages > w->pages_left)
+		return err_set(err, ERR_CORRUPT,
+			       "page %llu (byte %llu) or an earlier page is used twice",
+			       (unsigned long long)id, (unsigned long long)page.offset);
 	w->pages_left -= page.pages;
 	if (w->held > HELD_PAGES) {
 		bolt_map_forget(w->map);
@@ -109,7 +97,7 @@ static int walk_bucket(struct walk *w, const struct bolt_page *page, unsigned i,
 	if (root)
 		return walk_page_number(w, root, &position, err);
 	if (bolt_page_inline(w->map, e->value, &inside, err))
-		return add_bucket_name(w, err);
+		return -1;
 	return walk_page(w, &inside, &position, err);
 }
 
@@ -123,7 +111,6 @@ static int walk_entry(struct walk *w, const struct bolt_page *page, unsigned i,
 					  .value = e->value,
 					  .is_bucket = e->flags == BOLT_IS_BUCKET,
 					  .at = e->at };
-	int failed;
 
 	if (e->flags & ~(unsigned)BOLT_IS_BUCKET)
 		return set_damage_error(w, page, i, "unknown flags", err);
@@ -131,20 +118,19 @@ static int walk_entry(struct walk *w, const struct bolt_page *page, unsigned i,
 		return set_damage_error(w, page, i, "the key is empty", err);
 	if (!position->level && w->only && !bolt_is(e->key, w->only))
 		return 0;
-	if (w->visitor->entry && w->visitor->entry(w->visitor->arg, &entry, err)) {
-		err_in(err, "page %llu, element %u (byte %llu)",
-		       (unsigned long long)(page->id ? page->id : e->at / w->map->page_size), i,
-		       (unsigned long long)e->at);
-		return add_bucket_name(w, err);
-	}
+	if (w->visitor->entry && w->visitor->entry(w->visitor->arg, &entry, err))
+		return err_in(err, "page %llu, element %u (byte %llu)",
+			      (unsigned long long)(page->id ? page->id : e->at / w->map->page_size),
+			      i, (unsigned long long)e->at);
 	if (!entry.is_bucket)
 		return 0;
 	if (!position->level)
 		w->bucket = e->key;
-	failed = walk_bucket(w, page, i, e, position, err);
+	if (walk_bucket(w, page, i, e, position, err))
+		return -1;
 	if (!position->level)
 		w->bucket = (struct bolt_slice){ 0 };
-	return failed;
+	return 0;
 }
 
 /* A child's keys are at or after its own key in the branch, and before the next one. */
@@ -219,6 +205,10 @@ int bolt_walk(const struct bolt_map *map, const char *only, const struct bolt_vi
 	};
 	int failed = walk_page_number(&w, map->meta->root, &(struct position){ 0 }, err);
 
+	if (failed && w.bucket.data)
+		err_in(err, "bucket \"%.*s\"",
+		       w.bucket.len < NAME_SHOWN ? (int)w.bucket.len : NAME_SHOWN,
+		       (const char *)w.bucket.data);
 	bolt_map_forget(map);
 	return failed;
 }

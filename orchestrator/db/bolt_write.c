@@ -23,7 +23,7 @@ struct item {
 struct layer {
 	struct item *items; /* NULL: never used */
 	size_t count;
-	uint64_t bytes;
+	uint64_t bytes; /* of the items */
 };
 
 struct tree {
@@ -154,8 +154,7 @@ static int write_page(struct bolt_write *write, struct tree *tree, size_t level,
 {
 	struct layer *layer = &tree->layers[level];
 	uint64_t used = BOLT_HEADER + layer->count * BOLT_ELEMENT;
-	uint64_t bytes = layer->count ? layer->bytes : BOLT_HEADER;
-	uint64_t pages = (bytes + write->page_size - 1) / write->page_size;
+	uint64_t pages = (BOLT_HEADER + layer->bytes + write->page_size - 1) / write->page_size;
 
 	if (write_header(write, level ? BOLT_FLAG_BRANCH : BOLT_FLAG_LEAF, layer->count, pages,
 			 err))
@@ -174,7 +173,7 @@ static int write_page(struct bolt_write *write, struct tree *tree, size_t level,
 			return -1;
 	}
 	write->pages += pages;
-	layer->count = 0;
+	layer->bytes = layer->count = 0;
 	return write_padding(write, used, err);
 }
 
@@ -183,20 +182,8 @@ static void layer_add(const struct bolt_write *write, struct layer *layer, const
 {
 	if (!layer->items)
 		layer->items = mem_alloc(write->page_size / BOLT_ELEMENT * sizeof(*layer->items));
-	if (!layer->count)
-		layer->bytes = BOLT_HEADER;
 	layer->items[layer->count++] = *item;
 	layer->bytes += bytes;
-}
-
-/*
- * bbolt requires two children per branch. A full branch hands its last child to the next branch, so
- * it needs three.
- */
-static bool is_full(const struct bolt_write *write, const struct layer *layer, size_t level,
-		    uint64_t more)
-{
-	return layer->count >= (level ? 3 : 1) && layer->bytes + more > write->page_size;
 }
 
 static uint64_t item_size(const struct tree *tree, size_t level, const struct item *item)
@@ -211,7 +198,12 @@ static int tree_add(struct bolt_write *write, struct tree *tree, size_t level, s
 	for (; level < LAYERS; level++) {
 		struct layer *layer = &tree->layers[level];
 		uint64_t bytes = item_size(tree, level, &item);
-		if (!is_full(write, layer, level, bytes)) {
+		/*
+		 * bbolt requires two children per branch. A full branch hands its last child to the
+		 * next branch, so it needs three.
+		 */
+		if (layer->count < (level ? 3 : 1) ||
+		    BOLT_HEADER + layer->bytes + bytes <= write->page_size) {
 			layer_add(write, layer, &item, bytes);
 			return 0;
 		}
@@ -289,20 +281,6 @@ int bolt_write_entry(struct bolt_write *write, struct bolt_slice key, struct bol
 	return add_leaf(write, &write->bucket, (struct item){ .key = key, .value = value }, err);
 }
 
-static int write_metas(const struct bolt_write *write, struct bolt_meta meta, struct err *err)
-{
-	uint8_t page[BOLT_META_END];
-
-	for (uint64_t id = 0; id < 2; id++) {
-		meta.txid = id;
-		bolt_meta_write(&meta, id, page);
-		if (lseek(write->fd, (off_t)(id * write->page_size), SEEK_SET) < 0 ||
-		    file_write(write->fd, page, sizeof(page)))
-			return err_errno(err, ERR_FILE, "cannot write the database");
-	}
-	return 0;
-}
-
 int bolt_write_end(struct bolt_write *write, uint64_t *size, struct err *err)
 {
 	struct bolt_meta meta = { .page_size = write->page_size };
@@ -315,5 +293,13 @@ int bolt_write_end(struct bolt_write *write, uint64_t *size, struct err *err)
 		return -1;
 	meta.pages = write->pages + 1;
 	*size = meta.pages * write->page_size;
-	return write_metas(write, meta, err);
+	for (meta.txid = 0; meta.txid < 2; meta.txid++) {
+		uint8_t page[BOLT_META_END];
+
+		bolt_meta_write(&meta, meta.txid, page);
+		if (lseek(write->fd, (off_t)(meta.txid * write->page_size), SEEK_SET) < 0 ||
+		    file_write(write->fd, page, sizeof(page)))
+			return err_errno(err, ERR_FILE, "cannot write the database");
+	}
+	return 0;
 }

@@ -16,11 +16,6 @@ struct trim {
 	size_t marks;                     /* compaction marks written so far */
 };
 
-static int write_entry(struct trim *t, const struct bolt_entry *entry, struct err *err)
-{
-	return bolt_write_entry(t->write, entry->key, entry->value, err);
-}
-
 /* etcd keeps a deletion at the compact revision, because a watch may begin there. */
 static bool stays(const struct trim *t, const struct etcd_kv *kv)
 {
@@ -39,7 +34,7 @@ static int copy_key(struct trim *t, const struct bolt_entry *entry, struct err *
 		return err_set(err, ERR_CORRUPT, "%s", problem);
 	t->last = *entry;
 	t->last_written = stays(t, &kv);
-	return t->last_written ? write_entry(t, entry, err) : 0;
+	return t->last_written ? bolt_write_entry(t->write, entry->key, entry->value, err) : 0;
 }
 
 /*
@@ -60,15 +55,6 @@ static int write_marks(struct trim *t, const struct bolt_slice *key, struct err 
 	return 0;
 }
 
-static int copy_meta(struct trim *t, const struct bolt_entry *entry, struct err *err)
-{
-	if (write_marks(t, &entry->key, err))
-		return -1;
-	return bolt_is(entry->key, marks[0]) || bolt_is(entry->key, marks[1])
-		       ? 0
-		       : write_entry(t, entry, err);
-}
-
 static int end_bucket(struct trim *t, struct err *err)
 {
 	/*
@@ -76,7 +62,7 @@ static int end_bucket(struct trim *t, struct err *err)
 	 * is a tombstone, as etcd does since 3.5.
 	 */
 	if (bolt_is(t->bucket, "key") && t->last.key.len && !t->last_written)
-		return write_entry(t, &t->last, err);
+		return bolt_write_entry(t->write, t->last.key, t->last.value, err);
 	return bolt_is(t->bucket, "meta") ? write_marks(t, NULL, err) : 0;
 }
 
@@ -94,9 +80,13 @@ static int copy_entry(void *arg, const struct bolt_entry *entry, struct err *err
 		return err_set(err, ERR_CORRUPT, "found a bucket where only keys are allowed");
 	if (bolt_is(entry->bucket, "key"))
 		return copy_key(t, entry, err);
-	if (bolt_is(entry->bucket, "meta"))
-		return copy_meta(t, entry, err);
-	return write_entry(t, entry, err);
+	if (bolt_is(entry->bucket, "meta")) {
+		if (write_marks(t, &entry->key, err))
+			return -1;
+		if (bolt_is(entry->key, marks[0]) || bolt_is(entry->key, marks[1]))
+			return 0;
+	}
+	return bolt_write_entry(t->write, entry->key, entry->value, err);
 }
 
 static int write_copy(struct etcd_db *db, uint64_t revision, const char *prefix, int fd,

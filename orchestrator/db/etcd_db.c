@@ -150,11 +150,10 @@ static int visit_key_until(void *arg, const struct bolt_entry *entry, struct err
 {
 	struct keys_at *at = arg;
 	struct etcd_kv kv;
-	const char *problem;
 
 	if (entry->level != 1)
 		return 0;
-	problem = etcd_kv_read(entry, &kv);
+	const char *problem = etcd_kv_read(entry, &kv);
 	if (problem)
 		return err_set(err, ERR_CORRUPT, "%s", problem);
 	return kv.main <= at->revision ? etcd_keys_add(at->keys, &kv, err) : 0;
@@ -260,9 +259,7 @@ int etcd_db_hashkv(struct etcd_db *db, uint64_t revision, struct etcd_hash *out,
 			"revision %llu is not in the database, which has revisions %llu to %llu",
 			(unsigned long long)h.revision, (unsigned long long)db->compact_revision,
 			(unsigned long long)db->revision);
-	if (db->compact_revision && etcd_db_keys_at(db, h.revision, err))
-		return -1;
-	if (hash_keys(&h, err))
+	if ((db->compact_revision && etcd_db_keys_at(db, h.revision, err)) || hash_keys(&h, err))
 		return -1;
 	*out = (struct etcd_hash){ .hash = h.sum,
 				   .compact_revision = db->compact_revision,
@@ -294,8 +291,7 @@ bool etcd_restored_hash_at(const struct etcd_restored_hash *restored,
 		*want = plain->hash;
 		return answer->compact_revision == plain->compact_revision;
 	}
-	for (size_t i = 0; i < 8; i++)
-		added[i] = (uint8_t)(answer->revision >> (56 - 8 * i));
+	bolt_set_u64(added, __builtin_bswap64(answer->revision));
 	*want = crc32c(restored->compacted, added, sizeof(added));
 	return answer->revision > plain->revision && answer->compact_revision == answer->revision;
 }

@@ -90,12 +90,10 @@ static const struct tree *parse_member(struct arena *arena, struct bolt_slice va
 {
 	static const char start[] = "{\"id\":";
 	size_t at = sizeof(start) - 1;
-	char *text;
 
 	if (value.len <= at || value.len > MEMBER_MAX)
 		return NULL;
-	text = arena_alloc(arena, value.len + 1);
-	memcpy(text, value.data, value.len);
+	char *text = arena_strndup(arena, (const char *)value.data, value.len);
 	if (!memcmp(text, start, at))
 		for (; text[at] >= '0' && text[at] <= '9'; at++)
 			text[at] = text[at + 1] >= '0' && text[at + 1] <= '9' ? ' ' : '0';
@@ -107,12 +105,10 @@ int etcd_db_add_member(struct etcd_db_info *info, const struct bolt_entry *entry
 	scoped(arena) struct arena *arena = arena_new();
 	struct etcd_member member = { 0 };
 	const struct tree *tree = parse_member(arena, entry->value);
-	const char *text;
+	const char *text = tree_string(tree, "name");
 
-	if (!tree || tree->kind != TREE_MAP || !read_id(entry->key, &member.id))
-		return refuse_value(entry, err);
-	text = tree_string(tree, "name");
-	if (snprintf(member.name, sizeof(member.name), "%s", text ? text : "") >=
+	if (!tree || tree->kind != TREE_MAP || !read_id(entry->key, &member.id) ||
+	    snprintf(member.name, sizeof(member.name), "%s", text ? text : "") >=
 		    (int)sizeof(member.name) ||
 	    !join_urls(tree_get(tree, "peerURLs"), member.peer_urls, sizeof(member.peer_urls)) ||
 	    !join_urls(tree_get(tree, "clientURLs"), member.client_urls,

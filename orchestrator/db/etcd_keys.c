@@ -91,23 +91,6 @@ bool etcd_kv_value(const struct etcd_kv *kv, struct bolt_slice *out)
 	return !message.bad;
 }
 
-/* Huge pages speed up the random accesses to the table. */
-static uint64_t *new_slots(uint64_t count)
-{
-	size_t size = (size_t)(count * sizeof(uint64_t));
-	void *slots = mem_map(size);
-
-#ifdef MADV_HUGEPAGE
-	madvise(slots, size, MADV_HUGEPAGE);
-#endif
-	return slots;
-}
-
-static void free_slots(struct etcd_keys *keys)
-{
-	mem_unmap(keys->slots, (size_t)(keys->count * sizeof(*keys->slots)));
-}
-
 struct etcd_keys *etcd_keys_new(const struct bolt_map *map)
 {
 	struct etcd_keys *keys = mem_zalloc(sizeof(*keys));
@@ -117,7 +100,7 @@ struct etcd_keys *etcd_keys_new(const struct bolt_map *map)
 	keys->count = map->size / BYTES_PER_SLOT + SLOTS_MIN;
 	if (keys->count > max)
 		keys->count = max;
-	keys->slots = new_slots(keys->count);
+	etcd_keys_clear(keys);
 	random_bytes(keys->seed, sizeof(keys->seed));
 	return keys;
 }
@@ -126,7 +109,7 @@ void etcd_keys_free(struct etcd_keys *keys)
 {
 	if (!keys)
 		return;
-	free_slots(keys);
+	mem_unmap(keys->slots, (size_t)(keys->count * sizeof(*keys->slots)));
 	free(keys);
 }
 
@@ -137,8 +120,13 @@ void etcd_keys_scoped(struct etcd_keys **keys)
 
 void etcd_keys_clear(struct etcd_keys *keys)
 {
-	free_slots(keys); /* new zeroed pages cost less than clearing the old ones */
-	keys->slots = new_slots(keys->count);
+	size_t size = (size_t)(keys->count * sizeof(*keys->slots));
+
+	mem_unmap(keys->slots, size); /* new zeroed pages cost less than clearing the old ones */
+	keys->slots = mem_map(size);
+#ifdef MADV_HUGEPAGE
+	madvise(keys->slots, size, MADV_HUGEPAGE); /* speeds up the random accesses */
+#endif
 	keys->used = keys->live = 0;
 	keys->waiting = 0;
 }

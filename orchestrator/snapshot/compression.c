@@ -12,6 +12,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -60,17 +61,12 @@ static void tell_and_unlock(void)
 	pthread_mutex_unlock(&lock);
 }
 
-static uint64_t least(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 static uint64_t slowest(const struct compressor *compressor)
 {
 	uint64_t at = compressor->written;
 
 	for (const struct compressed *reader = compressor->readers; reader; reader = reader->next)
-		at = least(at, reader->at);
+		at = MIN(at, reader->at);
 	return at;
 }
 
@@ -83,7 +79,7 @@ static int write_ring(struct sink *sink, const void *data, size_t len, struct er
 	for (size_t done = 0, n; done < len; done += n) {
 		while (compressor->written - slowest(compressor) > AHEAD)
 			pthread_cond_wait(&changed, &lock);
-		n = least(least(len - done, CHUNK), RING - compressor->written % RING);
+		n = MIN(MIN(len - done, CHUNK), RING - compressor->written % RING);
 		memcpy(compressor->ring + compressor->written % RING, (const char *)data + done, n);
 		compressor->written += n;
 		pthread_cond_broadcast(&changed);
@@ -97,10 +93,10 @@ static int write_ring(struct sink *sink, const void *data, size_t len, struct er
 static int compress_frame(struct compressor *compressor, struct sink *stage, char *chunk,
 			  struct err *err)
 {
-	const uint64_t end = least(compressor->taken + FRAME, compressor->size);
+	const uint64_t end = MIN(compressor->taken + FRAME, compressor->size);
 
 	while (compressor->taken < end) {
-		ssize_t n = pread(compressor->file, chunk, least(end - compressor->taken, CHUNK),
+		ssize_t n = pread(compressor->file, chunk, MIN(end - compressor->taken, CHUNK),
 				  (off_t)compressor->taken);
 		if (n < 0)
 			return err_errno(err, ERR_FILE, "cannot read the file to send");
@@ -175,7 +171,7 @@ static void *feed_thread(void *arg)
 		pthread_cond_broadcast(&changed);
 		while (reader->at == compressor->written && !compressor->ended && !reader->closing)
 			pthread_cond_wait(&changed, &lock);
-		n = least(least(compressor->written - reader->at, CHUNK), RING - reader->at % RING);
+		n = MIN(MIN(compressor->written - reader->at, CHUNK), RING - reader->at % RING);
 		const double part =
 			reader->at ? (double)reader->at / (double)compressor->written : 0;
 		const off_t offset = (off_t)(part * (double)compressor->taken);
@@ -291,7 +287,7 @@ int compressed_close(struct compressed *compressed, struct err *err)
 	if (last) {
 		pthread_join(compressor->thread, NULL);
 		close(compressor->file);
-		mem_wipe(compressor->ring, least(compressor->written, RING));
+		mem_wipe(compressor->ring, MIN(compressor->written, RING));
 		free(compressor);
 	}
 	return failed ? -1 : 0;

@@ -32,16 +32,16 @@ struct decoder {
 	const char *compression, *encryption;
 };
 
-static bool has_prefix(const char *head, size_t len, const char *with, size_t size)
+static bool has_prefix(const char *head, size_t len, const char *with)
 {
-	return len >= size && memcmp(head, with, size) == 0;
+	return len >= strlen(with) && memcmp(head, with, strlen(with)) == 0;
 }
 
 /* pzstd starts with a skippable frame: magic 0x184D2A50 to 5F (RFC 8878, 3.1.2). */
 static bool is_zstd(const char *head, size_t len)
 {
-	return has_prefix(head, len, "\x28\xb5\x2f\xfd", 4) ||
-	       (len >= 4 && (head[0] & 0xf0) == 0x50 && has_prefix(head + 1, 3, "\x2a\x4d\x18", 3));
+	return has_prefix(head, len, "\x28\xb5\x2f\xfd") ||
+	       (len >= 4 && (head[0] & 0xf0) == 0x50 && has_prefix(head + 1, 3, "\x2a\x4d\x18"));
 }
 
 enum layer_kind layer_kind(const char *head, size_t len)
@@ -50,31 +50,18 @@ enum layer_kind layer_kind(const char *head, size_t len)
 
 	while (blank < len && memchr(" \t\r\n", head[blank], 4))
 		blank++;
-	if (has_prefix(head, len, AGE_BINARY, sizeof(AGE_BINARY) - 1) ||
-	    has_prefix(head + blank, len - blank, AGE_ARMOR, sizeof(AGE_ARMOR) - 1))
+	if (has_prefix(head, len, AGE_BINARY) || has_prefix(head + blank, len - blank, AGE_ARMOR))
 		return LAYER_AGE;
 	if (is_zstd(head, len))
 		return LAYER_ZSTD;
-	return has_prefix(head, len, "\x1f\x8b\x08", 3) ? LAYER_GZIP : LAYER_PLAIN;
-}
-
-static struct sink *open_age(struct layer *layer, struct sink *next, struct err *err)
-{
-	const struct decoder_settings *s = &layer->owner->settings;
-
-	if ((!s->identities || !s->identities->count) && (!s->passphrase || !s->passphrase->len)) {
-		err_set(err, ERR_CONFIG, "the file is encrypted with age, and no key was given");
-		err_hint(err, "specify the key with --identity FILE or --passphrase-file FILE");
-		return NULL;
-	}
-	layer->owner->encryption = "age";
-	return age_decrypt_new(s->identities, s->passphrase, next, err);
+	return has_prefix(head, len, "\x1f\x8b\x08") ? LAYER_GZIP : LAYER_PLAIN;
 }
 
 /* Returns this layer's decoder, or the caller's sink if there is nothing to decode. */
 static struct sink *make_stage(struct layer *layer, struct err *err)
 {
 	struct decoder *owner = layer->owner;
+	const struct decoder_settings *s = &owner->settings;
 	struct layer *after = layer + 1;
 	enum layer_kind kind = layer_kind(layer->head, layer->held);
 	bool zstd = kind == LAYER_ZSTD;
@@ -87,11 +74,17 @@ static struct sink *make_stage(struct layer *layer, struct err *err)
 			LAYERS_MAX - 1);
 		return NULL;
 	}
-	if (kind == LAYER_AGE)
-		return open_age(layer, &after->sink, err);
-	owner->compression = zstd ? "zstd" : "gzip";
-	return zstd ? zstd_decompress(owner->settings.max, &after->sink)
-		    : gzip_decompress(owner->settings.max, &after->sink);
+	if (kind != LAYER_AGE) {
+		owner->compression = zstd ? "zstd" : "gzip";
+		return (zstd ? zstd_decompress : gzip_decompress)(s->max, &after->sink);
+	}
+	if ((!s->identities || !s->identities->count) && (!s->passphrase || !s->passphrase->len)) {
+		err_set(err, ERR_CONFIG, "the file is encrypted with age, and no key was given");
+		err_hint(err, "specify the key with --identity FILE or --passphrase-file FILE");
+		return NULL;
+	}
+	owner->encryption = "age";
+	return age_decrypt_new(s->identities, s->passphrase, &after->sink, err);
 }
 
 /* Called when `head` is full or the input has ended. */

@@ -17,6 +17,7 @@ struct gzip {
 	z_stream z;
 	uint64_t max, total_out;
 	bool at_boundary; /* decompressing: a member has ended and no other has begun */
+	int (*take_input)(struct gzip *g, struct err *err);
 	int (*release)(z_stream *z);
 	unsigned char buffer[BUFFER_SIZE];
 };
@@ -30,18 +31,25 @@ static void stage_free(struct sink *sink)
 	free(g);
 }
 
-/* Gives zlib the input, or as much of it as its counter can hold. */
-static size_t set_input(struct gzip *g, const unsigned char *data, size_t len)
+/* Gives zlib the input, in pieces that its counter can hold. */
+static int stage_write(struct sink *sink, const void *data, size_t len, struct err *err)
 {
-	size_t now = len < INT_MAX ? len : INT_MAX;
+	struct gzip *g = (struct gzip *)sink;
 
-	g->z.next_in = (unsigned char *)(uintptr_t)data;
-	g->z.avail_in = (unsigned)now;
-	return now;
+	for (size_t done = 0, now; done < len; done += now) {
+		now = len - done < INT_MAX ? len - done : INT_MAX;
+		g->z.next_in = (unsigned char *)(uintptr_t)data + done;
+		g->z.avail_in = (unsigned)now;
+		if (g->take_input(g, err))
+			return -1;
+	}
+	return 0;
 }
 
-static int compress_some(struct gzip *g, int flush, struct err *err)
+/* Takes all input.  Without any, it finishes the stream. */
+static int compress_input(struct gzip *g, struct err *err)
 {
+	const int flush = g->z.avail_in ? Z_NO_FLUSH : Z_FINISH;
 	int rc;
 
 	do {
@@ -57,27 +65,11 @@ static int compress_some(struct gzip *g, int flush, struct err *err)
 	return 0;
 }
 
-static int compress_write(struct sink *sink, const void *data, size_t len, struct err *err)
-{
-	struct gzip *g = (struct gzip *)sink;
-	const unsigned char *at = data;
-
-	while (len) {
-		size_t now = set_input(g, at, len);
-		if (compress_some(g, Z_NO_FLUSH, err))
-			return -1;
-		at += now;
-		len -= now;
-	}
-	return 0;
-}
-
 static int compress_end(struct sink *sink, struct err *err)
 {
 	struct gzip *g = (struct gzip *)sink;
 
-	set_input(g, NULL, 0);
-	if (compress_some(g, Z_FINISH, err))
+	if (compress_input(g, err))
 		return -1;
 	return sink_end(g->next, err);
 }
@@ -87,7 +79,8 @@ struct sink *gzip_compress(int level, struct sink *next)
 	struct gzip *g = mem_zalloc(sizeof(*g));
 
 	g->next = next;
-	g->sink = (struct sink){ compress_write, compress_end, stage_free };
+	g->sink = (struct sink){ stage_write, compress_end, stage_free };
+	g->take_input = compress_input;
 	g->release = deflateEnd;
 	if (deflateInit2(&g->z, level, Z_DEFLATED, GZIP_WINDOW, 8, Z_DEFAULT_STRATEGY) != Z_OK)
 		abort(); /* out of memory */
@@ -115,22 +108,14 @@ static int decompress_some(struct gzip *g, struct err *err)
 		       : 0;
 }
 
-static int decompress_write(struct sink *sink, const void *data, size_t len, struct err *err)
+static int decompress_input(struct gzip *g, struct err *err)
 {
-	struct gzip *g = (struct gzip *)sink;
-	const unsigned char *at = data;
-
-	while (len) {
-		size_t now = set_input(g, at, len);
-		do {
-			if (g->at_boundary && g->z.avail_in && inflateReset(&g->z) != Z_OK)
-				return err_set(err, ERR_BUG, "gzip: cannot reset the decompressor");
-			if (decompress_some(g, err))
-				return -1;
-		} while (g->z.avail_in || (!g->z.avail_out && !g->at_boundary));
-		at += now;
-		len -= now;
-	}
+	do {
+		if (g->at_boundary && g->z.avail_in && inflateReset(&g->z) != Z_OK)
+			return err_set(err, ERR_BUG, "gzip: cannot reset the decompressor");
+		if (decompress_some(g, err))
+			return -1;
+	} while (g->z.avail_in || (!g->z.avail_out && !g->at_boundary));
 	return 0;
 }
 
@@ -150,7 +135,8 @@ struct sink *gzip_decompress(uint64_t max, struct sink *next)
 	struct gzip *g = mem_zalloc(sizeof(*g));
 
 	g->next = next;
-	g->sink = (struct sink){ decompress_write, decompress_end, stage_free };
+	g->sink = (struct sink){ stage_write, decompress_end, stage_free };
+	g->take_input = decompress_input;
 	g->release = inflateEnd;
 	g->max = max;
 	if (inflateInit2(&g->z, GZIP_WINDOW) != Z_OK)

@@ -19,3 +19,4 @@ struct hash_stage {
 void hash_stage_init(struct hash_stage *stage, struct sink *next);
 void hash_stage_init_counting(struct hash_stage *stage, struct sink *next); /* without a SHA-256 */
 void hash_stage_release(struct hash_stage *stage);
+#define hash_stage_scoped hash_stage_release

@@ -14,11 +14,6 @@
 
 enum { CHUNK = 256 * 1024, UNWRITTEN_MAX = 8 * 1024 * 1024 };
 
-static unsigned long long mib(uint64_t bytes)
-{
-	return (bytes + (1 << 20) - 1) >> 20;
-}
-
 static int hint_tmpdir(struct err *err)
 {
 	return err_hint(err, "name a writable directory on a disk with room for the decompressed "
@@ -28,7 +23,7 @@ static int hint_tmpdir(struct err *err)
 static int err_full(const char *dir, uint64_t room, uint64_t need, struct err *err)
 {
 	err_set(err, ERR_FILE, "%s has room for %llu MiB, but the snapshot needs at least %llu MiB",
-		dir, (unsigned long long)(room >> 20), mib(need));
+		dir, (unsigned long long)(room >> 20), (need + (1ull << 20) - 1) >> 20);
 	return hint_tmpdir(err);
 }
 
@@ -103,7 +98,7 @@ int memory_file_expect(struct memory_file *memory, uint64_t size, struct err *er
 	const struct memory_file before = *memory;
 	const char *tmp = getenv("TMPDIR");
 	const bool chosen = tmp && *tmp;
-	struct err ignored = ERR_INIT, why = ERR_INIT;
+	struct err why = ERR_INIT;
 
 	if (size <= memory->room)
 		return 0;
@@ -111,7 +106,7 @@ int memory_file_expect(struct memory_file *memory, uint64_t size, struct err *er
 		return err_full(memory->dir, memory->room, size, err);
 	/* /tmp comes last, as it is often in memory */
 	if (open_on_disk(memory, chosen ? tmp : "/var/tmp", size, &why) &&
-	    (chosen || open_on_disk(memory, "/tmp", size, &ignored))) {
+	    (chosen || open_on_disk(memory, "/tmp", size, NO_ERR))) {
 		err_set(err, ERR_FILE, "the decompressed snapshot does not fit into memory, and %s",
 			why.text);
 		return hint_tmpdir(err);

@@ -20,26 +20,28 @@ struct field {
 	size_t at;
 };
 
+#define AT(member) offsetof(struct metadata, member)
+
 static const struct field snapshot_fields[] = {
-	{ "takenAt", TIME, REQUIRED, offsetof(struct metadata, taken_at) },
-	{ "member", TEXT, REQUIRED, offsetof(struct metadata, member) },
-	{ "revision", NUMBER, REQUIRED, offsetof(struct metadata, revision) },
-	{ "size", NUMBER, REQUIRED, offsetof(struct metadata, size) },
-	{ "dbSize", NUMBER, REQUIRED, offsetof(struct metadata, db_size) },
-	{ "sha256", HEX_64, REQUIRED, offsetof(struct metadata, sha256) },
-	{ "dbSizeInUse", NUMBER, OPTIONAL, offsetof(struct metadata, db_in_use) },
-	{ "term", NUMBER, OPTIONAL, offsetof(struct metadata, term) },
-	{ "raftApplied", NUMBER, OPTIONAL, offsetof(struct metadata, raft_applied) },
-	{ "compactRevision", NUMBER, OPTIONAL, offsetof(struct metadata, compact_revision) },
-	{ "hashKV", HEX_8, OPTIONAL, offsetof(struct metadata, hashkv) },
-	{ "tookMs", NUMBER, OPTIONAL, offsetof(struct metadata, took_ms) },
-	{ "storageVersion", TEXT, OPTIONAL, offsetof(struct metadata, storage_version) },
-	{ "set", HEX_16, OPTIONAL, offsetof(struct metadata, set) },
-	{ "recipientsSHA256", HEX_64, OPTIONAL, offsetof(struct metadata, recipients) },
-	{ "degraded", TEXT, OPTIONAL, offsetof(struct metadata, degraded) },
-	{ "unlistedMembers", TEXT, OPTIONAL, offsetof(struct metadata, unlisted_members) },
-	{ "missingResources", TEXT, OPTIONAL, offsetof(struct metadata, missing_resources) },
-	{ "encryptionKeys", TEXT, OPTIONAL, offsetof(struct metadata, needed_keys) },
+	{ "takenAt", TIME, REQUIRED, AT(taken_at) },
+	{ "member", TEXT, REQUIRED, AT(member) },
+	{ "revision", NUMBER, REQUIRED, AT(revision) },
+	{ "size", NUMBER, REQUIRED, AT(size) },
+	{ "dbSize", NUMBER, REQUIRED, AT(db_size) },
+	{ "sha256", HEX_64, REQUIRED, AT(sha256) },
+	{ "dbSizeInUse", NUMBER, OPTIONAL, AT(db_in_use) },
+	{ "term", NUMBER, OPTIONAL, AT(term) },
+	{ "raftApplied", NUMBER, OPTIONAL, AT(raft_applied) },
+	{ "compactRevision", NUMBER, OPTIONAL, AT(compact_revision) },
+	{ "hashKV", HEX_8, OPTIONAL, AT(hashkv) },
+	{ "tookMs", NUMBER, OPTIONAL, AT(took_ms) },
+	{ "storageVersion", TEXT, OPTIONAL, AT(storage_version) },
+	{ "set", HEX_16, OPTIONAL, AT(set) },
+	{ "recipientsSHA256", HEX_64, OPTIONAL, AT(recipients) },
+	{ "degraded", TEXT, OPTIONAL, AT(degraded) },
+	{ "unlistedMembers", TEXT, OPTIONAL, AT(unlisted_members) },
+	{ "missingResources", TEXT, OPTIONAL, AT(missing_resources) },
+	{ "encryptionKeys", TEXT, OPTIONAL, AT(needed_keys) },
 	{ 0 },
 };
 
@@ -53,38 +55,33 @@ static const struct field stored_fields[] = {
 };
 
 static const struct field files_fields[] = {
-	{ "lackingKeys", TEXT, OPTIONAL, offsetof(struct metadata, lacking_keys) },
-	{ "encryptionKeys", TEXT, OPTIONAL, offsetof(struct metadata, saved_keys) },
+	{ "lackingKeys", TEXT, OPTIONAL, AT(lacking_keys) },
+	{ "encryptionKeys", TEXT, OPTIONAL, AT(saved_keys) },
 	{ 0 },
 };
 
 static const struct field previous_fields[] = {
-	{ "name", TEXT, REQUIRED, offsetof(struct metadata, previous) },
-	{ "sha256", HEX_64, REQUIRED, offsetof(struct metadata, previous_sha256) },
+	{ "name", TEXT, REQUIRED, AT(previous) },
+	{ "sha256", HEX_64, REQUIRED, AT(previous_sha256) },
 	{ 0 },
 };
 
 static const struct field cluster_fields[] = {
-	{ "name", TEXT, REQUIRED, offsetof(struct metadata, cluster.name) },
-	{ "id", ID, REQUIRED, offsetof(struct metadata, cluster.id) },
-	{ "uid", TEXT, OPTIONAL, offsetof(struct metadata, cluster_uid) },
-	{ "caFingerprint", HEX_64, NULLABLE, offsetof(struct metadata, cluster.ca_fingerprint) },
-	{ "kubernetesVersion", TEXT, NULLABLE,
-	  offsetof(struct metadata, cluster.kubernetes_version) },
-	{ "etcdVersion", TEXT, NULLABLE, offsetof(struct metadata, etcd_version) },
+	{ "name", TEXT, REQUIRED, AT(cluster.name) },
+	{ "id", ID, REQUIRED, AT(cluster.id) },
+	{ "uid", TEXT, OPTIONAL, AT(cluster_uid) },
+	{ "caFingerprint", HEX_64, NULLABLE, AT(cluster.ca_fingerprint) },
+	{ "kubernetesVersion", TEXT, NULLABLE, AT(cluster.kubernetes_version) },
+	{ "etcdVersion", TEXT, NULLABLE, AT(etcd_version) },
 	{ 0 },
 };
 
 static const struct field fingerprint_fields[] = {
-	{ "clusterCA", HEX_64, OPTIONAL,
-	  offsetof(struct metadata, fingerprints[METADATA_CLUSTER_CA]) },
-	{ "frontProxyCA", HEX_64, OPTIONAL,
-	  offsetof(struct metadata, fingerprints[METADATA_FRONT_PROXY_CA]) },
-	{ "serviceAccountKey", HEX_64, OPTIONAL,
-	  offsetof(struct metadata, fingerprints[METADATA_TOKEN_KEY]) },
+	{ "clusterCA", HEX_64, OPTIONAL, AT(fingerprints[METADATA_CLUSTER_CA]) },
+	{ "frontProxyCA", HEX_64, OPTIONAL, AT(fingerprints[METADATA_FRONT_PROXY_CA]) },
+	{ "serviceAccountKey", HEX_64, OPTIONAL, AT(fingerprints[METADATA_TOKEN_KEY]) },
 	/* TEXT rather than HEX_64, because the value may be "none". */
-	{ "encryptionConfig", TEXT, OPTIONAL,
-	  offsetof(struct metadata, fingerprints[METADATA_ENCRYPTION]) },
+	{ "encryptionConfig", TEXT, OPTIONAL, AT(fingerprints[METADATA_ENCRYPTION]) },
 	{ 0 },
 };
 
@@ -134,7 +131,6 @@ static void write_fields(struct arena *arena, const struct field *field, const v
 {
 	for (; field->key; field++) {
 		const void *value = (const char *)from + field->at;
-		char when[21];
 		if (field->when == OPTIONAL && !is_known(field, from))
 			continue;
 		switch (field->kind) {
@@ -153,8 +149,8 @@ static void write_fields(struct arena *arena, const struct field *field, const v
 				arena_printf(arena, "%016llx", *(const unsigned long long *)value));
 			break;
 		case TIME:
-			time_text(*(const uint64_t *)value, when);
-			tree_set_string(arena, map, field->key, when);
+			tree_set_string(arena, map, field->key,
+					TIME_TEXT(*(const uint64_t *)value));
 			break;
 		case BOOL:
 			tree_set_bool(arena, map, field->key, *(const bool *)value);
@@ -313,9 +309,7 @@ static int read_peer_urls(struct arena *arena, const struct tree *map, const cha
 	if (!list || list->kind != TREE_LIST || !list->first || tree_count(list) > 16)
 		return err_set(err, ERR_CONFIG, "metadata: peerURLs is not a list of 1 to 16 URLs");
 	for (const struct tree *at = list->first; at; at = at->next) {
-		if (at->kind != TREE_STRING || !at->len || at->len > TEXT_MAX ||
-		    strlen(at->text) != at->len || !text_is_printable(at->text) ||
-		    strpbrk(at->text, ", "))
+		if (check_text("peerURLs", at, NO_ERR) || !at->len || strpbrk(at->text, ", "))
 			return err_set(err, ERR_CONFIG, "metadata: a peer URL is not valid");
 		joined = arena_join_list(arena, joined, ",", at->text);
 	}

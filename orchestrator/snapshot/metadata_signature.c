@@ -16,18 +16,13 @@ static const char context[] =
 static int write_signed_bytes(const struct tree *metadata, struct buf *out, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	struct tree rest = { .kind = TREE_MAP }, **end = &rest.first;
+	struct tree *rest = tree_map(arena);
 
-	for (const struct tree *at = metadata->first; at; at = at->next) {
-		if (text_same(at->key, "signature"))
-			continue;
-		*end = arena_alloc(arena, sizeof(**end));
-		**end = *at;
-		end = &(*end)->next;
-	}
-	*end = NULL;
+	for (const struct tree *at = metadata->first; at; at = at->next)
+		if (!text_same(at->key, "signature"))
+			tree_set_shared(arena, rest, at->key, at);
 	buf_adds(out, context);
-	return json_write(&rest, true, out, err);
+	return json_write(rest, true, out, err);
 }
 
 int metadata_signature_add(struct arena *arena, struct tree *metadata, const struct certificate *by,

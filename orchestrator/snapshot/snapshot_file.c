@@ -60,12 +60,11 @@ int snapshot_file_append_hash(int fd, struct err *err)
 }
 
 /* Computes both hashes in one pass: the database is a prefix of the file. */
-static int read_sums(const char *path, struct snapshot_file *file, uint8_t tail[HASH_SIZE],
-		     uint8_t db_sum[SHA256_SIZE], struct err *err)
+int snapshot_file_check_hash(struct snapshot_file *file, const char *path, struct err *err)
 {
 	scoped(mem) char *chunk = mem_alloc(CHUNK);
 	struct digest *complete = digest_sha256_begin();
-	uint8_t sum[SHA256_SIZE];
+	uint8_t tail[HASH_SIZE], db_sum[SHA256_SIZE], sum[SHA256_SIZE];
 	uint64_t at = 0;
 	ssize_t n = 0;
 
@@ -90,7 +89,13 @@ static int read_sums(const char *path, struct snapshot_file *file, uint8_t tail[
 		return err_errno(err, ERR_FILE, "%s", path);
 	if (at != file->db_size || n != HASH_SIZE)
 		return err_set(err, ERR_FILE, "%s changed while being read", path);
-	return 0;
+	if (memcmp(tail, db_sum, sizeof(db_sum)) == 0)
+		return 0;
+	err_set(err, ERR_CORRUPT, "%s is damaged: its SHA-256 does not match the hash at its end",
+		path);
+	return err_hint(err,
+			"use another snapshot; or, if only `etcdutl hashkv` modified the file, add "
+			"--skip-hash-check, which accepts it if its pages are intact");
 }
 
 /* The error for a file without a hash: part of a snapshot, or a copy of a member's database. */
@@ -105,21 +110,6 @@ static int report_no_hash(const char *path, const struct snapshot_file *file, st
 				"the file is truncated or not a snapshot: use another snapshot");
 	return err_hint(err, "the file is a copy of a member's database (member/snap/db), which "
 			     "has no hash: --skip-hash-check accepts it if its pages are intact");
-}
-
-int snapshot_file_check_hash(struct snapshot_file *file, const char *path, struct err *err)
-{
-	uint8_t tail[HASH_SIZE], sum[SHA256_SIZE];
-
-	if (read_sums(path, file, tail, sum, err))
-		return -1;
-	if (memcmp(tail, sum, sizeof(sum)) == 0)
-		return 0;
-	err_set(err, ERR_CORRUPT, "%s is damaged: its SHA-256 does not match the hash at its end",
-		path);
-	return err_hint(err,
-			"use another snapshot; or, if only `etcdutl hashkv` modified the file, add "
-			"--skip-hash-check, which accepts it if its pages are intact");
 }
 
 static int check_file(const char *path, bool check_hash, struct snapshot_file *file,

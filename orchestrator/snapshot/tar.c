@@ -1,5 +1,6 @@
 #include "snapshot/tar.h"
 
+#include "base/mem.h"
 #include "base/text.h"
 
 #include <stdio.h>
@@ -54,15 +55,9 @@ static int read_octal(const char *text, size_t size, uint64_t *out)
 /* Whether the path is relative, and no part of it is "..". */
 static bool is_safe_path(const char *path)
 {
-	if (*path == '/' || !*path)
-		return false;
-	for (const char *at = path; *at;) {
-		size_t len = strcspn(at, "/");
-		if (len == 2 && at[0] == '.' && at[1] == '.')
-			return false;
-		at += len + (at[len] == '/');
-	}
-	return true;
+	scoped(mem) char *all = mem_printf("/%s/", path);
+
+	return *path && *path != '/' && !strstr(all, "/../");
 }
 
 /* Rounds up to whole blocks. */

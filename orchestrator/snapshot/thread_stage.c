@@ -10,6 +10,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 enum { WAKE_BYTES = THREAD_STAGE_ROOM / 8 };
 
@@ -23,7 +24,7 @@ struct thread_stage {
 	 */
 	pthread_mutex_t lock;
 	pthread_cond_t filled, drained;
-	char *ring;
+	char ring[THREAD_STAGE_ROOM];
 	size_t at, len;
 	bool ended;   /* end of input: drain the ring, then end the next stage */
 	bool dropped; /* the stage is being freed: write nothing more */
@@ -38,21 +39,19 @@ static size_t wait_for_bytes(struct thread_stage *relay)
 {
 	while (relay->len < WAKE_BYTES && !relay->ended && !relay->dropped)
 		pthread_cond_wait(&relay->filled, &relay->lock);
-	size_t n = relay->dropped ? 0 : relay->len;
-	if (n > THREAD_STAGE_ROOM - relay->at)
-		n = THREAD_STAGE_ROOM - relay->at;
-	return n < WAKE_BYTES ? n : WAKE_BYTES;
+	return relay->dropped ? 0 : MIN(MIN(relay->len, THREAD_STAGE_ROOM - relay->at), WAKE_BYTES);
 }
 
-static int write_to_next(struct thread_stage *relay, struct err *err)
+static void *relay_thread(void *arg)
 {
+	struct thread_stage *relay = arg;
 	int failed = 0;
 	size_t n;
 
 	pthread_mutex_lock(&relay->lock);
 	while (!failed && (n = wait_for_bytes(relay))) {
 		pthread_mutex_unlock(&relay->lock);
-		failed = sink_write(relay->next, relay->ring + relay->at, n, err);
+		failed = sink_write(relay->next, relay->ring + relay->at, n, &relay->err);
 		pthread_mutex_lock(&relay->lock);
 		relay->at = (relay->at + n) % THREAD_STAGE_ROOM;
 		relay->len -= n;
@@ -60,14 +59,7 @@ static int write_to_next(struct thread_stage *relay, struct err *err)
 	}
 	bool ended = !failed && !relay->dropped;
 	pthread_mutex_unlock(&relay->lock);
-	return ended ? sink_end(relay->next, err) : failed;
-}
-
-static void *relay_thread(void *arg)
-{
-	struct thread_stage *relay = arg;
-
-	relay->failed = write_to_next(relay, &relay->err);
+	relay->failed = ended ? sink_end(relay->next, &relay->err) : failed;
 	pthread_mutex_lock(&relay->lock);
 	relay->stopped = true;
 	pthread_cond_signal(&relay->drained);
@@ -78,12 +70,9 @@ static void *relay_thread(void *arg)
 /* Returns how many bytes fit, or 0 if the thread has stopped. The caller holds the lock. */
 static size_t wait_for_room(struct thread_stage *relay, size_t wanted)
 {
-	size_t least = wanted < WAKE_BYTES ? wanted : WAKE_BYTES;
-
-	while (THREAD_STAGE_ROOM - relay->len < least && !relay->stopped)
+	while (THREAD_STAGE_ROOM - relay->len < MIN(wanted, WAKE_BYTES) && !relay->stopped)
 		pthread_cond_wait(&relay->drained, &relay->lock);
-	size_t n = relay->stopped ? 0 : THREAD_STAGE_ROOM - relay->len;
-	return n < wanted ? n : wanted;
+	return relay->stopped ? 0 : MIN(THREAD_STAGE_ROOM - relay->len, wanted);
 }
 
 static int relay_write(struct sink *sink, const void *data, size_t len, struct err *err)
@@ -145,7 +134,6 @@ static void relay_free(struct sink *sink)
 	pthread_cond_destroy(&relay->filled);
 	pthread_mutex_destroy(&relay->lock);
 	mem_wipe(relay->ring, THREAD_STAGE_ROOM);
-	free(relay->ring);
 	free(relay);
 }
 
@@ -155,7 +143,6 @@ struct sink *thread_stage_new(struct sink *next, struct err *err)
 
 	relay->sink = (struct sink){ relay_write, relay_end, relay_free };
 	relay->next = next;
-	relay->ring = mem_alloc(THREAD_STAGE_ROOM);
 	pthread_mutex_init(&relay->lock, NULL);
 	pthread_cond_init(&relay->filled, NULL);
 	pthread_cond_init(&relay->drained, NULL);

@@ -36,7 +36,6 @@ uint64_t upload_estimate(int fd, uint64_t size)
 	if (!sink_end(zstd, NO_ERR) && in && out.size < in / 3 * 2)
 		size = size / in * out.size;
 	sink_free(zstd);
-	hash_stage_release(&out);
 	mem_wipe(chunk, CHUNK);
 	free(chunk);
 	return size;
@@ -65,7 +64,7 @@ int upload_send(struct node *node, const struct upload *upload, const char *path
 	scoped(mem) char *size = mem_printf("%llu", (unsigned long long)upload->size);
 	const char *const decompress[] = { SH(decompress), decompressors[upload->kind], size,
 					   NULL };
-	const char *command[WRAPPER_MAX + sizeof(decompress) / sizeof(decompress[0])];
+	const char *command[WRAPPER_MAX + LENGTH(decompress)];
 	struct node_input input = { .fd = upload->fd, .len = upload->size };
 	struct compressed *compressed = NULL;
 	size_t count = 0;

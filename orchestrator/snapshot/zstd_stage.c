@@ -15,8 +15,8 @@ struct zstd {
 	ZSTD_DCtx *decompress;
 	uint64_t max, total_out;
 	bool at_boundary; /* decompressing: a frame has ended and no other has begun */
-	char *buffer;
 	size_t buffer_size;
+	char buffer[];
 };
 
 static void stage_free(struct sink *sink)
@@ -26,16 +26,14 @@ static void stage_free(struct sink *sink)
 	ZSTD_freeCCtx(z->compress);
 	ZSTD_freeDCtx(z->decompress);
 	mem_wipe(z->buffer, z->buffer_size);
-	free(z->buffer);
 	free(z);
 }
 
 static struct zstd *stage_new(struct sink sink, struct sink *next, size_t buffer_size)
 {
-	struct zstd *z = mem_alloc(sizeof(*z));
+	struct zstd *z = mem_alloc(sizeof(*z) + buffer_size);
 
-	*z = (struct zstd){ sink, next, .buffer = mem_alloc(buffer_size),
-			    .buffer_size = buffer_size };
+	*z = (struct zstd){ sink, next, .buffer_size = buffer_size };
 	return z;
 }
 

@@ -35,11 +35,6 @@ static uint32_t checksum_prefix(const char *prefix)
 	return sum;
 }
 
-static bool is_upper(const char *prefix)
-{
-	return isupper((unsigned char)prefix[0]);
-}
-
 static int add_letter(struct buf *out, unsigned value, bool upper)
 {
 	char letter = letters[value];
@@ -62,7 +57,7 @@ int age_bech32_encode(const char *prefix, const void *data, size_t len, struct b
 {
 	size_t before = out->len, groups = (8 * len + 4) / 5;
 	uint32_t sum = checksum_prefix(prefix);
-	bool upper = is_upper(prefix);
+	bool upper = isupper((unsigned char)*prefix);
 	int bad = buf_adds(out, prefix) || buf_add(out, "1", 1);
 
 	for (size_t i = 0; !bad && i < groups; i++) {
@@ -122,8 +117,8 @@ int age_bech32_decode(const char *text, const char *prefix, void *out, size_t le
 	if (len > DATA_MAX || strncmp(text, prefix, head) != 0 || text[head] != '1' ||
 	    strlen(text + head + 1) != groups + CHECKSUM)
 		return -1;
-	int bad = decode_letters(text + head + 1, groups, is_upper(prefix), checksum_prefix(prefix),
-				 data);
+	int bad = decode_letters(text + head + 1, groups, isupper((unsigned char)*prefix),
+				 checksum_prefix(prefix), data);
 	if (!bad)
 		memcpy(out, data, len);
 	mem_wipe(data, sizeof(data));

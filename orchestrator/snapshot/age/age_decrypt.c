@@ -40,12 +40,11 @@ static int report_truncated(struct err *err, const char *where)
 /* Unwraps the file key from the complete header, and verifies the header's MAC with it. */
 static int read_header(struct age_decrypt *open, struct err *err)
 {
-	struct age_header *header = mem_zalloc(sizeof(*header));
-	int bad = age_header_parse(buf_str(&open->header), open->header.len, header, err) ||
-		  age_unwrap(header, &open->identities, &open->passphrase, open->file_key, err) ||
-		  age_header_prove(header, open->file_key, err);
+	struct age_header header;
+	int bad = age_header_parse(buf_str(&open->header), open->header.len, &header, err) ||
+		  age_unwrap(&header, &open->identities, &open->passphrase, open->file_key, err) ||
+		  age_header_prove(&header, open->file_key, err);
 
-	free(header);
 	age_identities_release(&open->identities);
 	buf_release(&open->passphrase);
 	buf_release(&open->header);
@@ -86,35 +85,29 @@ static size_t add_to_nonce(struct age_decrypt *open, const uint8_t *data, size_t
 	return n;
 }
 
-static unsigned long long chunk_number(const struct age_decrypt *open)
-{
-	return open->chunks.number + 1;
-}
-
 /*
  * Explains a failed decryption. If the chunk decrypts with the opposite `last` flag, the chunk is
  * intact, and the file is truncated or has trailing data.
  */
 static int report_chunk(struct age_decrypt *open, bool last, struct err *err)
 {
+	const unsigned long long number = open->chunks.number + 1;
 	bool intact =
 		!age_chunk_decrypt(&open->chunks, open->encrypted, open->len, !last, open->plain);
 
-	if (intact) /* age_chunk_decrypt() has counted it */
-		open->chunks.number--;
 	mem_wipe(open->plain, sizeof(open->plain));
 	if (intact && last)
 		err_set(err, ERR_CORRUPT,
 			"the age file is truncated: it ends with chunk %llu, which is not the last",
-			chunk_number(open));
+			number);
 	else if (intact)
 		err_set(err, ERR_CORRUPT, "the age file has data after its last chunk (chunk %llu)",
-			chunk_number(open));
+			number);
 	else
 		err_set(err, ERR_CORRUPT,
 			"chunk %llu of the age file is damaged (modified, truncated or out of "
 			"order)",
-			chunk_number(open));
+			number);
 	return hint_other_copy(err);
 }
 
@@ -183,13 +176,13 @@ static int open_end(struct sink *sink, struct err *err)
 					open->header.len ? "in its header" : "before its header");
 	if (open->state == NONCE)
 		return report_truncated(err, "after its header");
+	const unsigned long long number = open->chunks.number + 1;
 	if (open->len < CRYPTO_TAG) {
 		err_set(err, ERR_CORRUPT, "the age file is truncated: it ends in chunk %llu",
-			chunk_number(open));
+			number);
 		return hint_other_copy(err);
 	}
 	bool empty = open->len == CRYPTO_TAG && open->chunks.number;
-	unsigned long long number = chunk_number(open);
 	if (decrypt_chunk(open, true, err))
 		return -1;
 	if (empty) {

@@ -20,9 +20,8 @@ struct age_encrypt {
 
 static int send_head(struct age_encrypt *encrypt, struct err *err)
 {
-	if (!encrypt->head.len)
-		return 0;
-	if (sink_write(encrypt->next, encrypt->head.data, encrypt->head.len, err))
+	if (encrypt->head.len &&
+	    sink_write(encrypt->next, encrypt->head.data, encrypt->head.len, err))
 		return -1;
 	buf_release(&encrypt->head);
 	return 0;

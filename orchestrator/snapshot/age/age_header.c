@@ -151,7 +151,6 @@ static int parse_stanzas(struct age_text *rest, struct age_text *line, struct ag
 
 		struct age_stanza *stanza = &header->stanzas[header->count++];
 		struct age_text args = { line->at + 3, line->len - 3 };
-		*stanza = (struct age_stanza){ .arg_count = 0 };
 		if (parse_args(args, stanza))
 			return report_damage(err, "its arguments are malformed", header->count);
 		if (parse_body(rest, stanza))
@@ -161,8 +160,9 @@ static int parse_stanzas(struct age_text *rest, struct age_text *line, struct ag
 	}
 }
 
-static int parse_text(const char *text, size_t len, struct age_header *header, struct err *err)
+int age_header_parse(const char *text, size_t len, struct age_header *out, struct err *err)
 {
+	struct age_header header = { .count = 0 };
 	size_t head = sizeof(version) - 1;
 	struct age_text rest, line = { NULL, 0 };
 
@@ -171,29 +171,20 @@ static int parse_text(const char *text, size_t len, struct age_header *header, s
 	if (len > AGE_HEADER_MAX)
 		return report_damage(err, "it is too big", 0);
 	rest = (struct age_text){ text + head, len - head };
-	if (parse_stanzas(&rest, &line, header, err))
+	if (parse_stanzas(&rest, &line, &header, err))
 		return -1;
 
-	if (header->count == 0)
+	if (header.count == 0)
 		return report_damage(err, "it has no recipient", 0);
 	if (line.len < 4 || memcmp(line.at, "--- ", 4) != 0)
 		return report_damage(err, "a line begins with neither -> nor ---", 0);
-	header->signed_text = (struct age_text){ text, (size_t)(line.at - text) + 3 };
-	if (age_base64_exactly((struct age_text){ line.at + 4, line.len - 4 }, header->mac,
-			       AGE_MAC))
+	header.signed_text = (struct age_text){ text, (size_t)(line.at - text) + 3 };
+	if (age_base64_exactly((struct age_text){ line.at + 4, line.len - 4 }, header.mac, AGE_MAC))
 		return report_damage(err, "its MAC is not 32 bytes in canonical base64", 0);
-	return rest.len ? report_damage(err, "data after the MAC", 0) : 0;
-}
-
-int age_header_parse(const char *text, size_t len, struct age_header *out, struct err *err)
-{
-	struct age_header *header = mem_zalloc(sizeof(*header));
-	int bad = parse_text(text, len, header, err);
-
-	if (!bad)
-		*out = *header;
-	free(header);
-	return bad;
+	if (rest.len)
+		return report_damage(err, "data after the MAC", 0);
+	*out = header;
+	return 0;
 }
 
 static void make_mac(struct age_text text, const uint8_t file_key[AGE_FILE_KEY],

@@ -77,16 +77,11 @@ static void identity_file_scoped(struct identity_file *file)
 }
 
 /* Plugin and newer identity types are skipped, because another line may have the right key. */
-static bool is_other_kind(const char *line)
-{
-	return strncmp(line, "AGE-", 4) == 0 && strncmp(line, "AGE-SECRET-KEY-1", 16) != 0;
-}
-
 static int add_identity(void *list, const char *line, struct err *err)
 {
 	struct identity_file *file = list;
 
-	if (!is_other_kind(line))
+	if (strncmp(line, "AGE-", 4) != 0 || strncmp(line, "AGE-SECRET-KEY-1", 16) == 0)
 		return age_identities_add(&file->all, line, err);
 	log_at(0, "%s: skipped an identity of an unsupported type", file->path);
 	return 0;

@@ -27,10 +27,7 @@ static int copy_segment(struct store *from, struct store *to, const struct wal_s
 	if (must_be_encrypted && strncmp(body, AGE_INTRO, strlen(AGE_INTRO)) != 0)
 		return err_set(err, ERR_UNSAFE, "log/%s is not encrypted, and may hold Secrets",
 			       name);
-	scoped(store_put) struct store_put *put = store_put(to, name, err);
-	if (!put || sink_write(store_put_sink(put), object.data, object.len, err))
-		return -1;
-	return sink_end(store_put_sink(put), err);
+	return store_write(to, name, &object, err);
 }
 
 /* Nobody ships to a store that has only copies, so the age of its WAL must not be an alarm. */

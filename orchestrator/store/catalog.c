@@ -115,14 +115,10 @@ static int read_metadata(struct store *store, struct arena *arena, const char *m
 {
 	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
 	struct catalog_entry entry = { .name = snapshot_name(arena, metadata_name) };
-	int failed = store_read(store, metadata_name, &text, err);
-
-	if (!failed)
-		failed = metadata_read(arena, buf_str(&text), text.len, &entry.metadata, err);
-	if (!failed)
-		failed =
-			check_object_name(entry.name, entry.metadata.stored.name, err) ||
-			check_object_name(entry.name, entry.metadata.control_plane_files.name, err);
+	int failed = store_read(store, metadata_name, &text, err) ||
+		     metadata_read(arena, buf_str(&text), text.len, &entry.metadata, err) ||
+		     check_object_name(entry.name, entry.metadata.stored.name, err) ||
+		     check_object_name(entry.name, entry.metadata.control_plane_files.name, err);
 	if (failed && err->code != ERR_CONFIG)
 		return -1;
 	if (failed) {
@@ -221,7 +217,7 @@ size_t catalog_name_cluster(const char *name, uint64_t *taken_at)
 	return 0;
 }
 
-static bool is_metadata(const char *name)
+bool catalog_is_metadata(const char *name)
 {
 	return text_ends(name, ".json") && !drill_report_is_name(name);
 }
@@ -245,10 +241,7 @@ static int read_drill(struct store *store, struct arena *arena, const char *obje
 /* Whether a read failed because somebody has removed the object since we listed the store. */
 static bool is_gone(struct store *store, const char *name, struct err *err)
 {
-	struct store_object object;
-	bool found;
-
-	if (err->code != ERR_STORE || store_find(store, name, &object, &found, NO_ERR) || found)
+	if (err->code != ERR_STORE || !store_lacks(store, name))
 		return false;
 	*err = ERR_INIT;
 	return true;
@@ -278,9 +271,8 @@ static int read_report(struct store *store, struct arena *arena, const struct na
 
 	entry->has_report = report != NULL;
 	claim_object(names, report);
-	if (!entry->has_report || entry->state == CATALOG_UNREAD)
-		return 0;
-	if (!read_drill(store, arena, name, entry, err))
+	if (!entry->has_report || entry->state == CATALOG_UNREAD ||
+	    !read_drill(store, arena, name, entry, err))
 		return 0;
 	entry->has_report = !is_gone(store, name, err);
 	if (!entry->has_report)
@@ -292,22 +284,6 @@ static int read_report(struct store *store, struct arena *arena, const struct na
 	return 0;
 }
 
-static int read_entry(struct store *store, const struct names *names, size_t metadata,
-		      struct arena *arena, struct catalog_entry *entry, struct err *err)
-{
-	if (read_metadata(store, arena, names->list[metadata].name, entry, err))
-		return -1;
-	const char *pki_name = entry->metadata.control_plane_files.name;
-	const struct store_object *object = find_name(names, entry->object),
-				  *files = pki_name ? find_name(names, pki_name) : NULL;
-	check_stored_objects(arena, entry, object, files);
-	claim_object(names, object);
-	claim_object(names, files);
-	if (entry->state == CATALOG_UNREAD)
-		claim_neighbours(names, metadata);
-	return 0;
-}
-
 /* A refused metadata gives a CATALOG_UNREAD entry, which prune leaves alone. */
 static int add_entry(struct store *store, const struct names *names, size_t metadata,
 		     struct catalog *catalog, struct refused *refused, struct err *err)
@@ -316,7 +292,15 @@ static int add_entry(struct store *store, const struct names *names, size_t meta
 	const char *name = names->list[metadata].name;
 	const uint64_t begun = now_ms();
 
-	if (!read_entry(store, names, metadata, catalog->arena, entry, err)) {
+	if (!read_metadata(store, catalog->arena, name, entry, err)) {
+		const char *pki_name = entry->metadata.control_plane_files.name;
+		const struct store_object *object = find_name(names, entry->object),
+					  *files = pki_name ? find_name(names, pki_name) : NULL;
+		check_stored_objects(catalog->arena, entry, object, files);
+		claim_object(names, object);
+		claim_object(names, files);
+		if (entry->state == CATALOG_UNREAD)
+			claim_neighbours(names, metadata);
 		entry->written_at = names->list[metadata].at;
 		catalog->count++;
 		return read_report(store, catalog->arena, names, entry, refused, err);
@@ -346,13 +330,13 @@ static int read_entries(struct store *store, const struct names *names, struct c
 	size_t metadata_files = 0;
 
 	for (size_t i = 0; i < names->count; i++)
-		metadata_files += is_metadata(names->list[i].name);
+		metadata_files += catalog_is_metadata(names->list[i].name);
 	if (metadata_files > CATALOG_MAX)
 		return err_set(err, ERR_STORE, "more than %d metadata files", CATALOG_MAX);
 	catalog->entries =
 		arena_alloc(catalog->arena, (metadata_files + 1) * sizeof(*catalog->entries));
 	for (size_t i = 0; i < names->count; i++)
-		if (is_metadata(names->list[i].name) &&
+		if (catalog_is_metadata(names->list[i].name) &&
 		    add_entry(store, names, i, catalog, &refused, err))
 			return -1;
 	if (!refused.metadata_files || refused.metadata_files < catalog->count)

@@ -80,3 +80,6 @@ void catalog_release(struct catalog *catalog);
  */
 int catalog_find(struct store *store, struct arena *arena, const char *name,
 		 struct catalog_entry *out, bool *none, struct err *err);
+
+/* Whether an object of this name is a metadata file. */
+bool catalog_is_metadata(const char *name);

@@ -184,17 +184,11 @@ static void hint_versions(const char *url, struct err *err)
 const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, const char *url,
 						 struct err *err)
 {
-	size_t at;
-
 	if (check_one_cluster(catalog, url, err))
 		return NULL;
-	at = latest_good(catalog);
-	if (at == catalog->count) {
-		err_no_snapshot(catalog, url, err);
-		hint_versions(url, err);
-		return NULL;
-	}
-	if (check_unread(catalog, &catalog->entries[at], url, err)) {
+	const size_t at = latest_good(catalog);
+	if (at == catalog->count ? err_no_snapshot(catalog, url, err)
+				 : check_unread(catalog, &catalog->entries[at], url, err)) {
 		hint_versions(url, err);
 		return NULL;
 	}
@@ -221,9 +215,7 @@ const struct catalog_entry *latest_snapshot_choose(struct catalog *catalog, cons
 		if (clusters_selects(cluster, &catalog->entries[i]))
 			catalog->entries[catalog->count++] = catalog->entries[i];
 	const struct catalog_entry *latest = latest_snapshot_find(catalog, url, err);
-	if (!latest)
-		return NULL;
-	if (!ignores_signature || !find_rival(catalog, latest))
+	if (!latest || !ignores_signature || !find_rival(catalog, latest))
 		return latest;
 	err_set(err, ERR_UNSAFE,
 		"latest: with --ignore-check signature nothing tells which of these CAs was yours");

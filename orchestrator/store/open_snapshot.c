@@ -65,7 +65,7 @@ static int suggest_metadata(void *arg, const struct store_object *object, struct
 	scoped(mem) char *name = mem_strdup(object->name);
 
 	(void)err;
-	if (!text_ends(name, ".json") || drill_report_is_name(name))
+	if (!catalog_is_metadata(name))
 		return 0;
 	name[strlen(name) - strlen(".json")] = '\0';
 	suggest(arg, name);
@@ -117,14 +117,14 @@ static int find_stored_metadata(struct stored_at *at, struct snapshot *out, stru
 	return hint_name(at, out->location, err);
 }
 
-static int read_metadata(const char *path, struct snapshot *out, bool *found, struct err *err)
+static int read_metadata(const char *path, struct snapshot *out, struct err *err)
 {
 	scoped(mem) char *text = mem_alloc(METADATA_MAX + 1);
 	scoped(fd) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	size_t len = 0;
 	ssize_t n;
 
-	*found = fd >= 0;
+	out->has_metadata = fd >= 0;
 	if (fd < 0 && errno == ENOENT)
 		return 0;
 	if (fd < 0)
@@ -146,7 +146,7 @@ static int find_local_metadata(const char *path, struct snapshot *out, struct er
 	/* "./", so that a relative path with a colon in it is not taken for a URL */
 	out->location = slash ? arena_strndup(out->arena, path, (size_t)(slash - path) + 1) : "./";
 	out->name = arena_strdup(out->arena, base);
-	if (read_metadata(arena_printf(out->arena, "%s.json", path), out, &out->has_metadata, err))
+	if (read_metadata(arena_printf(out->arena, "%s.json", path), out, err))
 		return -1;
 	if (out->has_metadata)
 		return 0;
@@ -155,10 +155,10 @@ static int find_local_metadata(const char *path, struct snapshot *out, struct er
 		if (len > size && strcmp(stem + len - size, endings[i]) == 0)
 			stem[len - size] = '\0';
 	}
-	bool found;
 	out->has_metadata =
-		!read_metadata(arena_printf(out->arena, "%s.json", stem), out, &found, NO_ERR) &&
-		found && out->metadata.stored.name && strcmp(out->metadata.stored.name, base) == 0;
+		!read_metadata(arena_printf(out->arena, "%s.json", stem), out, NO_ERR) &&
+		out->has_metadata && out->metadata.stored.name &&
+		strcmp(out->metadata.stored.name, base) == 0;
 	if (out->has_metadata)
 		out->name = strrchr(stem, '/') ? strrchr(stem, '/') + 1 : stem;
 	return 0;
@@ -181,26 +181,24 @@ static int stream_file(const char *path, struct sink *to, struct err *err)
 	return sink_end(to, err);
 }
 
-static int decompress_stream(const struct stored_at *at, const char *path,
+static int decompress_stream(struct store *store, const char *name,
 			     const struct decoder_settings *keys, struct snapshot *out,
 			     struct memory_file *memory, struct err *err)
 {
 	struct decoder *decoder = decoder_new(keys, &memory->sink);
 	struct meter_stage meter;
-	struct hash_stage tap;
+	scoped(hash_stage) struct hash_stage tap;
 
 	hash_stage_init(&tap, decoder_sink(decoder));
 	struct sink *first =
 		meter_stage_begin(&meter, out->has_metadata ? out->metadata.stored.size : 0,
 				  !out->shows_progress, &tap.sink);
-	int failed = at->store ? store_get(at->store, at->name, first, err)
-			       : stream_file(path, first, err);
+	int failed = store ? store_get(store, name, first, err) : stream_file(name, first, err);
 	meter_stage_end(&meter);
 	out->stored_size = tap.size;
 	memcpy(out->stored_sha256, tap.sha256, sizeof(out->stored_sha256));
 	out->compression = decoder_compression(decoder);
 	out->encryption = decoder_encryption(decoder);
-	hash_stage_release(&tap);
 	decoder_free(decoder);
 	return failed ? -1 : 0;
 }
@@ -212,7 +210,8 @@ int snapshot_from_memory(struct memory_file *memory, struct snapshot *out, struc
 	return snapshot_file_open(fd, out->shown, !out->hash_later, &out->file, err);
 }
 
-static int decompress_snapshot(const struct stored_at *at, const char *path,
+/* Without a store, `name` is the path of a local file. */
+static int decompress_snapshot(struct store *store, const char *name,
 			       const struct snapshot_keys *keys, struct snapshot *out,
 			       struct err *err)
 {
@@ -223,9 +222,8 @@ static int decompress_snapshot(const struct stored_at *at, const char *path,
 
 	if (memory_file_open(&memory, settings.max, err) ||
 	    memory_file_expect(&memory, size, err) ||
-	    decompress_stream(at, path, &settings, out, &memory, err))
-		return err_in(err, "%s", out->shown);
-	if (out->hash_skipped && snapshot_file_append_hash(memory.fd, err))
+	    decompress_stream(store, name, &settings, out, &memory, err) ||
+	    (out->hash_skipped && snapshot_file_append_hash(memory.fd, err)))
 		return err_in(err, "%s", out->shown);
 	return snapshot_from_memory(&memory, out, err);
 }
@@ -340,7 +338,6 @@ static int check_metadata(const struct snapshot *s, struct err *err)
 static int open_data_directory(const struct snapshot_settings *settings, const char *path,
 			       const char *member, struct snapshot *out, struct err *err)
 {
-	const struct stored_at at = { .store = NULL };
 	scoped(mem) char *whole = realpath(path, NULL);
 
 	if (!whole)
@@ -349,8 +346,8 @@ static int open_data_directory(const struct snapshot_settings *settings, const c
 	out->location = arena_strndup(out->arena, whole, (size_t)(name - whole));
 	out->name = arena_strdup(out->arena, name);
 	out->hash_skipped = true;
-	if (decompress_snapshot(&at, arena_printf(out->arena, "%s/snap/db", member), settings->keys,
-				out, err))
+	if (decompress_snapshot(NULL, arena_printf(out->arena, "%s/snap/db", member),
+				settings->keys, out, err))
 		return -1;
 	data_directory_warn_of_wal(member, out->file.info.consistent_index);
 	return 0;
@@ -359,7 +356,6 @@ static int open_data_directory(const struct snapshot_settings *settings, const c
 static int open_local(const struct snapshot_settings *settings, const char *path,
 		      struct snapshot *out, struct err *err)
 {
-	const struct stored_at at = { .store = NULL };
 	struct err no_metadata = ERR_INIT;
 	struct stat st;
 	bool compressed;
@@ -382,7 +378,7 @@ static int open_local(const struct snapshot_settings *settings, const char *path
 		return -1;
 	}
 	if (!out->plain_file && (snapshot_keys_read(settings->keys, err) ||
-				 decompress_snapshot(&at, path, settings->keys, out, err)))
+				 decompress_snapshot(NULL, path, settings->keys, out, err)))
 		return -1;
 	return 0;
 }
@@ -399,7 +395,7 @@ static int open_named(const struct snapshot_settings *settings, const char *name
 	if (at.store && find_stored_metadata(&at, out, err))
 		return err_in(err, "%s", out->shown);
 	if (at.store ? snapshot_keys_read(settings->keys, err) ||
-			       decompress_snapshot(&at, NULL, settings->keys, out, err)
+			       decompress_snapshot(at.store, at.name, settings->keys, out, err)
 		     : open_local(settings, name, out, err))
 		return -1;
 	return (out->hash_skipped && use_new_hash(out, err)) || check_metadata(out, err) ? -1 : 0;
@@ -467,18 +463,11 @@ int snapshot_open_unhashed(const struct snapshot_settings *settings, const char 
 int snapshot_open_stored(struct store *store, const char *path, const struct metadata *metadata,
 			 const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
 {
-	struct snapshot opened = snapshot_new(path ? path : metadata->stored.name, true);
-	const struct stored_at at = { store, metadata->stored.name };
-
-	opened.metadata = *metadata;
-	opened.has_metadata = true;
-	if (path ? open_plain(path, &opened, err)
-		 : decompress_snapshot(&at, opened.shown, keys, &opened, err)) {
-		snapshot_release(&opened);
-		return -1;
-	}
-	*out = opened;
-	return 0;
+	*out = snapshot_new(path ? path : metadata->stored.name, true);
+	out->metadata = *metadata;
+	out->has_metadata = true;
+	return path ? open_plain(path, out, err)
+		    : decompress_snapshot(store, out->shown, keys, out, err);
 }
 
 void snapshot_release(struct snapshot *snapshot)

@@ -79,7 +79,8 @@ int snapshot_hash_end(struct snapshot_hashing *hashing, struct err *err);
 
 /*
  * Opens a new snapshot whose metadata is not stored yet: the plain file `path`, or if that is NULL,
- * metadata->stored.name in the store.  Neither hashes it nor compares it with the metadata.
+ * metadata->stored.name in the store.  Neither hashes it nor compares it with the metadata.  Always
+ * release *out.
  */
 int snapshot_open_stored(struct store *store, const char *path, const struct metadata *metadata,
 			 const struct snapshot_keys *keys, struct snapshot *out, struct err *err);

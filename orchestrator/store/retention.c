@@ -1,12 +1,14 @@
 /* The snapshots of one save form a group.  Rules keep or drop whole groups. */
 #include "store/retention.h"
 
+#include "base/buf.h"
 #include "base/mem.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 enum { BREAK_WORDS = 160, BREAKS_KEPT = 3 };
@@ -27,35 +29,21 @@ struct removal_plan {
 	size_t group_count;
 };
 
-/* The number of the period that a time is in. */
-static uint64_t hour_of(uint64_t at)
-{
-	return at / 3600;
-}
+enum period { HOUR, DAY, WEEK, MONTH, YEAR };
 
-static uint64_t day_of(uint64_t at)
+/* The number of the period that a group was taken in. */
+static uint64_t period_of(const struct group *group, enum period unit)
 {
-	return at / 86400;
-}
-
-static uint64_t week_of(uint64_t at)
-{
-	return (day_of(at) + 3) / 7; /* 1970 began on a Thursday */
-}
-
-static uint64_t month_of(uint64_t at)
-{
-	time_t seconds = (time_t)at;
+	const uint64_t at = group->newest->taken_at;
+	const time_t seconds = (time_t)at;
 	struct tm tm;
+	const uint64_t month = gmtime_r(&seconds, &tm)
+				       ? (uint64_t)tm.tm_year * 12 + (uint64_t)tm.tm_mon
+				       : UINT64_MAX;
+	const uint64_t week = (at / 86400 + 3) / 7; /* 1970 began on a Thursday */
+	const uint64_t numbers[] = { at / 3600, at / 86400, week, month, month / 12 };
 
-	if (!gmtime_r(&seconds, &tm))
-		return UINT64_MAX;
-	return (uint64_t)tm.tm_year * 12 + (uint64_t)tm.tm_mon;
-}
-
-static uint64_t year_of(uint64_t at)
-{
-	return month_of(at) / 12;
+	return numbers[unit];
 }
 
 static int compare_by_group(const void *one, const void *two)
@@ -85,12 +73,9 @@ static void add_to_group(struct group *group, const struct retention_entry *entr
 	if (!newest || entry->taken_at > newest->taken_at ||
 	    (entry->taken_at == newest->taken_at && strcmp(entry->name, newest->name) > 0))
 		group->newest = entry;
-	if (entry->revision > group->revision)
-		group->revision = entry->revision;
-	if (entry->size > group->size)
-		group->size = entry->size;
-	if (entry->in_use > group->in_use)
-		group->in_use = entry->in_use;
+	group->revision = MAX(group->revision, entry->revision);
+	group->size = MAX(group->size, entry->size);
+	group->in_use = MAX(group->in_use, entry->in_use);
 	group->verified |= entry->verified;
 	group->drilled |= entry->drilled;
 	group->maybe_drilled |= entry->maybe_drilled;
@@ -147,14 +132,14 @@ static void keep_last(const struct removal_plan *plan, int last)
  * Returns the index after the period that begins at `first`.  *best: the newest verified group in
  * it, or the newest.
  */
-static size_t find_period_end(const struct removal_plan *plan, size_t first,
-			      uint64_t (*period_of)(uint64_t), struct group **best)
+static size_t find_period_end(const struct removal_plan *plan, size_t first, enum period unit,
+			      struct group **best)
 {
-	uint64_t period = period_of(plan->groups[first].newest->taken_at);
+	uint64_t period = period_of(&plan->groups[first], unit);
 	size_t i = first;
 
 	*best = NULL;
-	for (; i < plan->group_count && period_of(plan->groups[i].newest->taken_at) == period; i++)
+	for (; i < plan->group_count && period_of(&plan->groups[i], unit) == period; i++)
 		if (!*best && plan->groups[i].verified)
 			*best = &plan->groups[i];
 	*best = *best ? *best : &plan->groups[first];
@@ -163,14 +148,14 @@ static size_t find_period_end(const struct removal_plan *plan, size_t first,
 
 /* One group of each period.  With fewer periods than wanted, also the oldest group. */
 static void keep_periods(const struct removal_plan *plan, int wanted, const char *name,
-			 uint64_t (*period_of)(uint64_t))
+			 enum period unit)
 {
 	struct group *best = NULL;
 	char reason[48];
 
 	snprintf(reason, sizeof(reason), "oldest %s snapshot", name);
 	for (size_t i = 0; i < plan->group_count && wanted != 0; wanted -= wanted > 0) {
-		i = find_period_end(plan, i, period_of, &best);
+		i = find_period_end(plan, i, unit, &best);
 		keep_group(best, reason + strlen("oldest "));
 	}
 	if (wanted == 0)
@@ -187,20 +172,11 @@ static bool is_span_given(const struct retention_span *span)
 	return span->years || span->months || span->days || span->hours;
 }
 
-static void write_span(const struct retention_span *span, char *out, size_t room)
-{
-	const unsigned values[] = { span->years, span->months, span->days, span->hours };
-	size_t n = (size_t)snprintf(out, room, "within ");
-
-	for (size_t i = 0; i < 4; i++)
-		if (values[i] && n < room)
-			n += (size_t)snprintf(out + n, room - n, "%u%c", values[i], "ymdh"[i]);
-}
-
 static void keep_within(const struct removal_plan *plan, const struct retention_span *span)
 {
 	time_t newest = (time_t)plan->groups[0].newest->taken_at;
-	char reason[64];
+	const unsigned values[] = { span->years, span->months, span->days, span->hours };
+	scoped(buf) struct buf reason = BUF_INIT(64);
 	struct tm tm;
 
 	if (!gmtime_r(&newest, &tm))
@@ -210,10 +186,13 @@ static void keep_within(const struct removal_plan *plan, const struct retention_
 	tm.tm_mday -= (int)span->days;
 	tm.tm_hour -= (int)span->hours;
 	time_t cutoff = timegm(&tm);
-	write_span(span, reason, sizeof(reason));
+	buf_adds(&reason, "within ");
+	for (size_t i = 0; i < LENGTH(values); i++)
+		if (values[i])
+			buf_addf(&reason, "%u%c", values[i], "ymdh"[i]);
 	for (size_t i = 0; i < plan->group_count; i++)
 		if ((time_t)plan->groups[i].newest->taken_at > cutoff)
-			keep_group(&plan->groups[i], reason);
+			keep_group(&plan->groups[i], buf_str(&reason));
 }
 
 static bool has_tags(const struct retention_entry *entry, const char *tags)
@@ -387,11 +366,11 @@ static void apply_rules(const struct removal_plan *plan, const struct retention_
 	if (plan->group_count == 0)
 		return;
 	keep_last(plan, rules->last);
-	keep_periods(plan, rules->hourly, "hourly", hour_of);
-	keep_periods(plan, rules->daily, "daily", day_of);
-	keep_periods(plan, rules->weekly, "weekly", week_of);
-	keep_periods(plan, rules->monthly, "monthly", month_of);
-	keep_periods(plan, rules->yearly, "yearly", year_of);
+	keep_periods(plan, rules->hourly, "hourly", HOUR);
+	keep_periods(plan, rules->daily, "daily", DAY);
+	keep_periods(plan, rules->weekly, "weekly", WEEK);
+	keep_periods(plan, rules->monthly, "monthly", MONTH);
+	keep_periods(plan, rules->yearly, "yearly", YEAR);
 	if (is_span_given(&rules->within))
 		keep_within(plan, &rules->within);
 	for (size_t i = 0; i < rules->tag_count; i++)
@@ -427,23 +406,22 @@ static void write_verdicts(const struct removal_plan *plan, const struct retenti
 int retention_decide(const struct retention_rules *rules, const struct retention_entry *entries,
 		     size_t count, struct retention_verdict *out, struct err *err)
 {
+	scoped(arena) struct arena *arena = arena_new();
 	struct removal_plan plan = { NULL, 0, NULL, 0 };
 
 	if (check_rules(rules, err))
 		return -1;
-	plan.sorted = mem_alloc((count + 1) * sizeof(struct retention_entry *));
-	plan.groups = mem_zalloc((count + 2) * sizeof(struct group));
+	plan.sorted = arena_alloc(arena, (count + 1) * sizeof(struct retention_entry *));
+	plan.groups = arena_alloc(arena, (count + 2) * sizeof(struct group));
 	for (size_t i = 0; i < count; i++)
 		if (!entries[i].dated_in_future)
 			plan.sorted[plan.count++] = &entries[i];
 	make_groups(&plan);
 	apply_rules(&plan, rules);
-	int rc = !rules->force && removes_any(&plan) ? check_newest(&plan, rules, err) : 0;
+	if (!rules->force && removes_any(&plan) && check_newest(&plan, rules, err))
+		return -1;
 	if (!rules->force) /* after check_newest, which needs to know what the rules alone keep */
 		keep_breaks(&plan);
-	if (!rc)
-		write_verdicts(&plan, entries, count, out);
-	free(plan.sorted);
-	free(plan.groups);
-	return rc;
+	write_verdicts(&plan, entries, count, out);
+	return 0;
 }

@@ -31,18 +31,6 @@ static bool is_wanted(struct snapshot_search *search, const struct catalog_entry
 	       (!search->until_revision || metadata->revision <= search->until_revision);
 }
 
-static int open_and_look(const struct snapshot_settings *settings, const char *name,
-			 const struct snapshot_search *search, struct err *err)
-{
-	scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
-
-	if (!settings->quiet)
-		log_notice("Looking into %s.", name);
-	if (snapshot_open(settings, name, &snapshot, err))
-		return -1;
-	return search_one_snapshot(&snapshot, search, err);
-}
-
 int search_snapshots(const struct snapshot_settings *settings, struct snapshot_search *search,
 		     struct err *err)
 {
@@ -58,10 +46,16 @@ int search_snapshots(const struct snapshot_settings *settings, struct snapshot_s
 		signers_distrust(&catalog, search->cas, false);
 	for (size_t i = 0; i < catalog.count && !found && search->opened < SEARCH_SNAPSHOTS_MAX;
 	     i++) {
+		scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
+		const char *name = catalog.entries[i].name;
 		if (!is_wanted(search, &catalog.entries[i]))
 			continue;
 		search->opened++;
-		found = open_and_look(settings, catalog.entries[i].name, search, err);
+		if (!settings->quiet)
+			log_notice("Looking into %s.", name);
+		found = snapshot_open(settings, name, &snapshot, err)
+				? -1
+				: search_one_snapshot(&snapshot, search, err);
 		if (found < 0 && err->code == ERR_CORRUPT) {
 			log_warning("%s", err->text);
 			*err = ERR_INIT;

@@ -3,13 +3,13 @@
 
 #include "base/clock.h"
 #include "base/digest.h"
+#include "base/file.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/tree.h"
 #include "snapshot/hash_stage.h"
 
 #include <ctype.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -33,14 +33,12 @@ struct store_put {
 static const struct store_driver *const drivers[] = { &store_dir_driver, &store_s3_driver,
 						      &store_azure_driver, &store_sftp_driver };
 
-enum { DRIVERS = sizeof(drivers) / sizeof(drivers[0]) };
-
 /* NULL: the URL names no store. */
 static const struct store_driver *driver_of(const char *url)
 {
 	const char *scheme_end = strstr(url, "://");
 
-	for (size_t i = 0; scheme_end && i < DRIVERS; i++) {
+	for (size_t i = 0; scheme_end && i < LENGTH(drivers); i++) {
 		size_t len = strlen(drivers[i]->scheme);
 		if (len == (size_t)(scheme_end - url) && strncmp(url, drivers[i]->scheme, len) == 0)
 			return drivers[i];
@@ -100,10 +98,7 @@ struct store *store_open(const char *url, const struct store_settings *settings,
 	if (!impl)
 		return NULL;
 	struct store *store = mem_zalloc(sizeof(*store));
-	store->driver = driver;
-	store->impl = impl;
-	store->url = mem_strdup(url);
-	store->settings = *settings;
+	*store = (struct store){ driver, impl, mem_strdup(url), *settings };
 	store->settings.creates_quietly = true;
 	return store;
 }
@@ -178,9 +173,7 @@ static int put_sink_write(struct sink *sink, const void *data, size_t len, struc
 	if (put->closed)
 		return err_set(err, ERR_BUG,
 			       "cannot write to an object that is complete or aborted");
-	if (len == 0)
-		return 0;
-	if (!put->driver->put_write(put->impl, data, len, err))
+	if (len == 0 || !put->driver->put_write(put->impl, data, len, err))
 		return 0;
 	put->closed = true;
 	return -1;
@@ -214,6 +207,15 @@ static struct store_put *begin_put(struct store *store, const char *name, bool r
 struct store_put *store_put(struct store *store, const char *name, struct err *err)
 {
 	return begin_put(store, name, false, err);
+}
+
+int store_write(struct store *store, const char *name, const struct buf *bytes, struct err *err)
+{
+	scoped(store_put) struct store_put *put = store_put(store, name, err);
+
+	if (!put || sink_write(&put->sink, bytes->data, bytes->len, err))
+		return -1;
+	return sink_end(&put->sink, err);
 }
 
 int store_replace(struct store *store, const char *name, const void *data, size_t len,
@@ -257,8 +259,6 @@ void store_put_scoped(struct store_put **put)
  */
 static bool wait_to_retry(struct store *store, uint64_t *end, struct err *err)
 {
-	struct pollfd cancel = { store->settings.cancel_fd, POLLIN, 0 };
-
 	if (!store->settings.retry_ms ||
 	    (err->cause != CAUSE_NO_ANSWER && err->cause != CAUSE_UNREACHABLE))
 		return false;
@@ -267,7 +267,8 @@ static bool wait_to_retry(struct store *store, uint64_t *end, struct err *err)
 		log_warning("%s; trying again for up to %llu s", err->text,
 			    (unsigned long long)store->settings.retry_ms / 1000);
 	}
-	if (now_ms() >= *end || poll(&cancel, 1, RETRY_PAUSE_MS) > 0) {
+	if (now_ms() >= *end ||
+	    file_wait_cancel(store->settings.cancel_fd, RETRY_PAUSE_MS, NO_ERR)) {
 		store->settings.retry_ms = 0;
 		return false;
 	}
@@ -402,6 +403,14 @@ int store_find(struct store *store, const char *name, struct store_object *out, 
 	return -1;
 }
 
+bool store_lacks(struct store *store, const char *name)
+{
+	struct store_object object;
+	bool missing;
+
+	return store_stat(store, name, &object, &missing, NO_ERR) && missing;
+}
+
 int store_remove(struct store *store, const char *name, struct err *err)
 {
 	if (store_name_check(name, err))
@@ -497,12 +506,10 @@ char *store_url_decode(const char *text, size_t len, struct err *err)
 int store_check_hash(struct store *store, const char *object, const char *sha256, struct err *err)
 {
 	struct sink nothing = { .write = NULL };
-	struct hash_stage tap;
+	scoped(hash_stage) struct hash_stage tap;
 
 	hash_stage_init(&tap, &nothing);
-	int failed = store_get(store, object, &tap.sink, err);
-	hash_stage_release(&tap);
-	if (failed)
+	if (store_get(store, object, &tap.sink, err))
 		return -1;
 	return strcmp(tap.sha256, sha256) == 0
 		       ? 0

@@ -113,6 +113,8 @@ struct sink *store_put_sink(struct store_put *put);
 void store_put_stop(struct store_put *put);
 void store_put_free(struct store_put *put); /* NULL is allowed */
 void store_put_scoped(struct store_put **put);
+/* A whole put, of bytes that are in memory. */
+int store_write(struct store *store, const char *name, const struct buf *bytes, struct err *err);
 
 /*
  * Writes a small document (at most STORE_DOCUMENT_MAX bytes, else BUG) and replaces the one of that
@@ -161,6 +163,9 @@ int store_stat(struct store *store, const char *name, struct store_object *out, 
 /* The same, but a missing object is no error: 0, with *found false. */
 int store_find(struct store *store, const char *name, struct store_object *out, bool *found,
 	       struct err *err);
+
+/* Whether the store says that it has no such object.  False also if it cannot tell. */
+bool store_lacks(struct store *store, const char *name);
 
 /* Removes an object.  0 also when there was none. */
 int store_remove(struct store *store, const char *name, struct err *err);

@@ -81,9 +81,8 @@ static void *dir_open(const char *url, const struct store_settings *settings, st
 	for (size_t len = strlen(path); len > 1 && path[len - 1] == '/'; len--)
 		path[len - 1] = '\0';
 	struct dir_store *store = mem_zalloc(sizeof(*store));
-	store->path = path;
-	store->creates_quietly = settings->creates_quietly;
-	store->cancel_fd = settings->cancel_fd;
+	*store = (struct dir_store){ path, settings->cancel_fd,
+				     .creates_quietly = settings->creates_quietly };
 	return store;
 }
 
@@ -291,14 +290,11 @@ static int dir_get(void *impl, const char *name, struct sink *to, struct err *er
 
 	if (fd < 0)
 		return -1;
-	for (;;) {
-		ssize_t n = read(fd, chunk, CHUNK);
+	for (ssize_t n; (n = read(fd, chunk, CHUNK)) != 0;) {
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0)
 			return dir_failed(store, name, "cannot read", err);
-		if (n == 0)
-			break;
 		got += (uint64_t)n;
 		if (file_wait_cancel(store->cancel_fd, 0, err) ||
 		    sink_write(to, chunk, (size_t)n, err))

@@ -125,9 +125,8 @@ void verify_add_db(struct verification *v, const struct snapshot *s,
 		   const struct etcd_db_info *info, const struct etcd_hash *hashkv)
 {
 	const struct metadata *r = s->has_metadata ? &s->metadata : NULL;
-	char hash[9];
+	const char *hash = arena_printf(v->arena, "%08x", (unsigned)hashkv->hash);
 
-	snprintf(hash, sizeof(hash), "%08x", (unsigned)hashkv->hash);
 	add_bbolt(v, &info->check);
 	compare_number(v, "revision", info->revision, r ? &r->revision : NULL);
 	compare_compact(v, s, info);
@@ -248,15 +247,13 @@ int verify_stored_stream(struct store *store, const struct metadata *metadata,
 	const struct decoder_settings settings = { &keys->identities, &keys->passphrase,
 						   metadata->size };
 	struct sink nothing = { .write = NULL };
-	struct hash_stage stored, file;
+	scoped(hash_stage) struct hash_stage stored, file;
 
 	hash_stage_init(&file, &nothing);
 	struct decoder *decoder = decoder_new(&settings, &file.sink);
 	hash_stage_init(&stored, decoder_sink(decoder));
 	int failed = store_get(store, metadata->stored.name, &stored.sink, err);
-	hash_stage_release(&stored);
 	decoder_free(decoder);
-	hash_stage_release(&file);
 	if (failed)
 		return -1;
 	if (!text_same(stored.sha256, metadata->stored.sha256) ||

@@ -129,16 +129,6 @@ static int write_page_query(const char *prefix, const char *token, struct buf *o
 	return sigv4_encode(out, prefix, false);
 }
 
-static int read_page(struct arena *arena, const struct buf *text, struct s3_list *out,
-		     struct err *err)
-{
-	if (!s3_xml_blobs(arena, text->data, text->len, out, err))
-		return 0;
-	return err_hint(err, "check that " AZURE_SAS_VARIABLE
-			     " is an address of the Blob service, and that no "
-			     "proxy answers instead");
-}
-
 /* --- a blob of several blocks */
 
 /*
@@ -174,10 +164,7 @@ static int commit_blocks(struct s3_put *put, struct err *err)
 		failed = buf_addf(&body, "<Latest>" BLOCK_ID "</Latest>", put->id, number);
 	if (failed || buf_adds(&body, "</BlockList>"))
 		return err_set(err, ERR_BUG, "the list of blocks is too long");
-	const struct s3_commit commit = { .query = "comp=blocklist",
-					  .body = body.data,
-					  .body_len = body.len };
-	return store_s3_put_commit(put, &commit, !put->replaces, err);
+	return store_s3_put_commit(put, "comp=blocklist", body.data, body.len, !put->replaces, err);
 }
 
 /* --- the driver */
@@ -185,7 +172,9 @@ static int commit_blocks(struct s3_put *put, struct err *err)
 static const struct store_s3_dialect blobs = {
 	.open = open_container,
 	.write_page_query = write_page_query,
-	.read_page = read_page,
+	.read_page = s3_xml_blobs,
+	.no_page_hint = "check that " AZURE_SAS_VARIABLE
+			" is an address of the Blob service, and that no proxy answers instead",
 	.whole_header = "x-ms-blob-type: BlockBlob",
 	.send_part = send_block,
 	.complete_upload = commit_blocks,

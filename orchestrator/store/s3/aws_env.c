@@ -25,10 +25,9 @@ static const char *first_given(const char *const values[], size_t count)
 	return NULL;
 }
 
-static int read_file(const char *path, struct buf *out, bool *missing, struct err *err)
+static int read_file(const char *path, struct buf *out, struct err *err)
 {
-	*missing = file_is_missing(path);
-	if (*missing || !file_read_path(path, O_NONBLOCK, out)) /* a FIFO must not block us */
+	if (!file_read_path(path, O_NONBLOCK, out)) /* a FIFO must not block us */
 		return 0;
 	return errno == EFBIG
 		       ? err_set(err, ERR_CONFIG, "%s is larger than %d bytes", path, AWS_FILE_MAX)
@@ -41,18 +40,16 @@ static int read_profile(struct env_reader *r, const char *variable, const char *
 {
 	scoped(buf) struct buf text = BUF_SECRET(AWS_FILE_MAX);
 	const char *path = aws_variable(variable), *home = aws_variable("HOME");
-	bool missing;
 
 	if (path && home && strncmp(path, "~/", 2) == 0)
 		path = arena_printf(r->env->arena, "%s%s", home, path + 1);
 	if (!path && home)
 		path = arena_printf(r->env->arena, "%s/.aws/%s", home, file);
-	if (!path)
+	if (!path || file_is_missing(path))
 		return 0;
-	if (read_file(path, &text, &missing, r->err))
+	if (read_file(path, &text, r->err))
 		return -1;
-	if (!missing)
-		aws_profile_read(r->env->arena, buf_str(&text), text.len, is_config, r->name, out);
+	aws_profile_read(r->env->arena, buf_str(&text), text.len, is_config, r->name, out);
 	return 0;
 }
 
@@ -241,13 +238,13 @@ static int read_ca(struct env_reader *r)
 	const char *const paths[] = { r->flags->ca_file, aws_variable("AWS_CA_BUNDLE"),
 				      r->config.ca_file };
 	const char *path = first_given(paths, sizeof(paths) / sizeof(paths[0]));
-	bool missing;
 
 	if (!path) {
 		r->env->ca = arena_strdup(r->env->arena, r->flags->ca);
 		return 0;
 	}
-	if (read_file(path, &text, &missing, r->err))
+	const bool missing = file_is_missing(path);
+	if (!missing && read_file(path, &text, r->err))
 		return err_in(r->err, "the CA bundle for S3");
 	if (missing || !strstr(buf_str(&text), "-----BEGIN CERTIFICATE-----"))
 		return err_set(r->err, ERR_CONFIG, "the CA bundle for S3: %s %s", path,

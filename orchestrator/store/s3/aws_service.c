@@ -196,7 +196,6 @@ static int read_container_token(struct arena *arena, const char **header, struct
 	const char *text = aws_variable("AWS_CONTAINER_AUTHORIZATION_TOKEN");
 	scoped(buf) struct buf token = BUF_SECRET(TOKEN_MAX);
 
-	*header = NULL;
 	if (!path && !text)
 		return 0;
 	if (path && read_token(path, &token, err))

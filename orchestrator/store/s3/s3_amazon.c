@@ -75,25 +75,6 @@ static int set_forbidden_error(const struct s3 *s3, const char *where, const cha
 			s3->env.keys_from);
 }
 
-static int set_status_error(const struct s3 *s3, long status, const char *where, const char *reason,
-			    const struct s3_refusal *refusal, struct err *err)
-{
-	err_set(err, ERR_STORE, "%s: %ld %s", where, status, reason);
-	if (strcmp(refusal->code, "NoSuchBucket") == 0)
-		return err_hint(err, "there is no bucket \"%s\" at %s; create it first", s3->bucket,
-				s3->base);
-	if (status >= 300 && status < 400)
-		return err_hint(
-			err,
-			"%s redirects to another address, which is not followed: check endpoint, "
-			"region and path style",
-			s3->base);
-	if (status == 404)
-		return err_hint(err, "no such object in the bucket \"%s\" at %s", s3->bucket,
-				s3->base);
-	return -1;
-}
-
 static void explain_refusal(const struct s3 *s3, const char *where, const struct s3_answer *answer,
 			    struct err *err)
 {
@@ -114,7 +95,18 @@ static void explain_refusal(const struct s3 *s3, const char *where, const struct
 	} else if (status == 403) {
 		set_forbidden_error(s3, where, reason, id, answer, err);
 	} else {
-		set_status_error(s3, status, where, reason, refusal, err);
+		err_set(err, ERR_STORE, "%s: %ld %s", where, status, reason);
+		if (strcmp(refusal->code, "NoSuchBucket") == 0)
+			err_hint(err, "there is no bucket \"%s\" at %s; create it first",
+				 s3->bucket, s3->base);
+		else if (status >= 300 && status < 400)
+			err_hint(err,
+				 "%s redirects to another address, which is not followed: "
+				 "check endpoint, region and path style",
+				 s3->base);
+		else if (status == 404)
+			err_hint(err, "no such object in the bucket \"%s\" at %s", s3->bucket,
+				 s3->base);
 	}
 }
 

@@ -12,7 +12,6 @@ struct s3_keys {
 	pthread_mutex_t lock;
 	struct store_s3_settings settings;
 	struct aws_env env;
-	bool renewed;        /* then env is ours to free */
 	uint64_t renewed_at; /* last try, seconds since 1970 */
 };
 
@@ -23,6 +22,7 @@ struct s3_keys *s3_keys_new(const struct store_s3_settings *settings, const stru
 	pthread_mutex_init(&keys->lock, NULL);
 	keys->settings = *settings;
 	keys->env = *first;
+	keys->env.arena = NULL; /* only a renewed one is ours to free */
 	return keys;
 }
 
@@ -30,8 +30,7 @@ void s3_keys_free(struct s3_keys *keys)
 {
 	if (!keys)
 		return;
-	if (keys->renewed)
-		aws_env_release(&keys->env);
+	aws_env_release(&keys->env);
 	pthread_mutex_destroy(&keys->lock);
 	free(keys);
 }
@@ -55,10 +54,8 @@ static int renew_keys(struct s3_keys *keys, int cancel_fd, struct err *err)
 		return err_in(err, "the S3 credentials have expired");
 	}
 	log_at(4, "S3: credentials renewed from %s", fresh.keys_from);
-	if (keys->renewed)
-		aws_env_release(&keys->env);
+	aws_env_release(&keys->env);
 	keys->env = fresh;
-	keys->renewed = true;
 	return 0;
 }
 

@@ -115,14 +115,13 @@ int sigv4_authorization(const struct sigv4_key *key, const struct sigv4_request 
 {
 	scoped(buf) struct buf canonical = BUF_SECRET(SIGV4_TEXT_MAX); /* may hold a token */
 	struct headers headers;
-	uint8_t hash[SHA256_SIZE], signing[32] = { 0 }, mac[32];
+	uint8_t signing[32] = { 0 }, mac[32];
 	char time[17], text[SHA256_TEXT];
 
 	if (read_headers(request->headers, &headers) ||
 	    write_canonical(request, &headers, &canonical))
 		return -1;
-	digest_sha256(canonical.data, canonical.len, hash);
-	digest_hex(hash, sizeof(hash), text);
+	digest_sha256_hex(canonical.data, canonical.len, text);
 	sigv4_time(request->at, time);
 	scoped(mem) char *scope =
 		mem_printf("%.8s/%s/%s/aws4_request", time, request->region, request->service);
@@ -131,8 +130,8 @@ int sigv4_authorization(const struct sigv4_key *key, const struct sigv4_request 
 	hmac_sha256(signing, 32, to_sign, strlen(to_sign), mac);
 	mem_wipe(signing, sizeof(signing));
 	digest_hex(mac, sizeof(mac), text);
-	return buf_addf(out, "AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=", key->id, scope) ||
-			       add_names(out, &headers) || buf_addf(out, ", Signature=%s", text)
-		       ? -1
-		       : 0;
+	if (buf_addf(out, "AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=", key->id, scope) ||
+	    add_names(out, &headers))
+		return -1;
+	return buf_addf(out, ", Signature=%s", text);
 }

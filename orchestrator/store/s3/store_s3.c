@@ -14,15 +14,9 @@ enum { PREFIX_MAX = 512, QUERY_MAX = 32 * 1024, PAGES_MAX = 4096, RESUMES_MAX = 
 /* Rejects empty, "." and ".." segments, which an HTTP library would normalise away. */
 static bool is_clean_path(const char *path)
 {
-	while (*path) {
-		size_t len = strcspn(path, "/");
-		if (len == 0 || (len == 1 && path[0] == '.') ||
-		    (len == 2 && path[0] == '.' && path[1] == '.'))
-			return false;
-		path += len;
-		path += *path == '/';
-	}
-	return true;
+	scoped(mem) char *all = mem_printf("/%s/", path);
+
+	return !*path || (!strstr(all, "//") && !strstr(all, "/./") && !strstr(all, "/../"));
 }
 
 char *store_s3_key(const struct store_s3 *store, const char *name)
@@ -36,7 +30,7 @@ static int check_settings(const struct store_s3_settings *s3, struct err *err)
 		return err_set(err, ERR_USAGE,
 			       "invalid server-side encryption \"%.40s\": use AES256 or aws:kms",
 			       s3->sse);
-	if (s3->kms_key_id && (!s3->sse || strcmp(s3->sse, "aws:kms") != 0))
+	if (s3->kms_key_id && !text_same(s3->sse, "aws:kms"))
 		return err_set(err, ERR_USAGE, "a KMS key id requires aws:kms");
 	if (s3->kms_key_id && (!text_is_printable(s3->kms_key_id) || strlen(s3->kms_key_id) > 2048))
 		return err_set(err, ERR_USAGE, "invalid KMS key id");
@@ -80,16 +74,12 @@ static int write_page_query(const char *prefix, const char *token, struct buf *o
 	return sigv4_encode(out, prefix, false);
 }
 
-static int read_page(struct arena *arena, const struct buf *text, struct s3_list *out,
-		     struct err *err)
-{
-	return s3_xml_list(arena, text->data, text->len, out, err) ? store_s3_hint_not_s3(err) : 0;
-}
-
 static const struct store_s3_dialect amazon = {
 	.open = s3_open,
 	.write_page_query = write_page_query,
-	.read_page = read_page,
+	.read_page = s3_xml_list,
+	.no_page_hint = "check that this is the address of an S3 service (--s3-endpoint, "
+			"AWS_ENDPOINT_URL_S3), and that no proxy answers instead",
 	.begin_upload = store_s3_begin_upload,
 	.send_part = store_s3_send_part,
 	.complete_upload = store_s3_complete_upload,
@@ -137,8 +127,7 @@ static void store_s3_add_variables(const void *impl, struct arena *arena, struct
 
 int store_s3_hint_not_s3(struct err *err)
 {
-	return err_hint(err, "check that this is the address of an S3 service (--s3-endpoint, "
-			     "AWS_ENDPOINT_URL_S3), and that no proxy answers instead");
+	return err_hint(err, "%s", amazon.no_page_hint);
 }
 
 /* --- HEAD */
@@ -202,8 +191,7 @@ int store_s3_stat(void *impl, const char *name, struct store_object *out, bool *
 		return store_s3_find_version(store, key, out, NULL, missing, err);
 	if (store_s3_head(&store->s3, key, &answer, &object.size, missing, err))
 		return -1;
-	if (s3_time_http(s3_header(&answer, S3_MODIFIED), &object.at))
-		object.at = 0;
+	s3_time_http(s3_header(&answer, S3_MODIFIED), &object.at); /* stays 0 if invalid */
 	*out = object;
 	return 0;
 }
@@ -293,12 +281,10 @@ int store_s3_get(void *impl, const char *name, struct sink *to, struct err *err)
 	if (store->version_at && store_s3_find_version(store, key, &version, &query, &missing, err))
 		return -1;
 	struct download d = { .to = to, .query = query };
-	for (unsigned resumed = 0;;) {
-		int result = get_rest(store, key, &d, err);
-		if (result < 0 || (result > 0 && resumed++ == RESUMES_MAX))
+	unsigned resumed = 0;
+	for (int result; (result = get_rest(store, key, &d, err)) != 0;) {
+		if (result < 0 || resumed++ == RESUMES_MAX)
 			return -1;
-		if (result == 0)
-			break;
 		log_at(4, "%s/%s: download interrupted at byte %llu: %s", store->s3.name, key,
 		       (unsigned long long)d.got, err->text);
 		if (s3_wait_before_retry(&store->s3, resumed, err))
@@ -367,15 +353,17 @@ static int list_page(struct listing *l, bool *each_failed, struct err *err)
 	if (l->store->dialect->write_page_query(l->prefix, l->token, &query))
 		return err_set(err, ERR_STORE, "the listing's continuation token is too long");
 	call.query = buf_str(&query);
-	if (s3_do(&l->store->s3, &call, &answer, err) ||
-	    l->store->dialect->read_page(arena, &answer.http.body, &page, err))
+	if (s3_do(&l->store->s3, &call, &answer, err))
 		return -1;
+	if (l->store->dialect->read_page(arena, answer.http.body.data, answer.http.body.len, &page,
+					 err))
+		return err_hint(err, "%s", l->store->dialect->no_page_hint);
 	*each_failed = list_page_objects(l, &page, err);
 	if (*each_failed)
 		return -1;
 	if (!page.truncated)
 		return 0;
-	if (!page.next || (l->token && strcmp(page.next, l->token) == 0) || ++l->pages == PAGES_MAX)
+	if (!page.next || text_same(page.next, l->token) || ++l->pages == PAGES_MAX)
 		return err_set(err, ERR_STORE, "the listing does not end: %s",
 			       !page.next              ? "no token for the next page"
 			       : l->pages == PAGES_MAX ? "too many pages"

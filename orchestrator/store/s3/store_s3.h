@@ -25,8 +25,9 @@ struct store_s3_dialect {
 		    struct err *err);
 	/* token: that of the page before, NULL for the first.  -1: out is full. */
 	int (*write_page_query)(const char *prefix, const char *token, struct buf *out);
-	int (*read_page)(struct arena *arena, const struct buf *text, struct s3_list *out,
+	int (*read_page)(struct arena *arena, const char *text, size_t len, struct s3_list *out,
 			 struct err *err);
+	const char *no_page_hint; /* for an answer that read_page refuses */
 	const char *whole_header; /* for the PUT of an object of one part; NULL: none */
 	int (*begin_upload)(struct s3_put *put, struct err *err); /* NULL: the first part does */
 	int (*send_part)(struct s3_part *part); /* in the part's own thread; it sets part->err */

@@ -114,19 +114,19 @@ void *store_s3_put_begin(void *impl, const char *name, bool replaces, struct err
 
 /* --- the request that makes the object appear */
 
-int store_s3_put_commit(struct s3_put *put, const struct s3_commit *commit, bool is_new,
-			struct err *err)
+int store_s3_put_commit(struct s3_put *put, const char *query, const void *body, size_t len,
+			bool is_new, struct err *err)
 {
 	const char *headers[HEADERS_MAX];
 	struct s3_call call = { .method = "PUT",
 				.key = put->key,
-				.query = commit->query,
+				.query = query,
 				.headers = headers,
-				.body = commit->body ? commit->body : "",
-				.body_len = commit->body_len };
+				.body = body ? body : "",
+				.body_len = len };
 	scoped(s3_answer) struct s3_answer answer;
 
-	set_create_headers(put, is_new, commit->header, headers);
+	set_create_headers(put, is_new, query ? NULL : put->store->dialect->whole_header, headers);
 	put->uncertain = true;
 	if (!s3_do(&put->s3, &call, &answer, err))
 		return put->replaces ? 0 : check_key_is_ours(put, err);
@@ -137,18 +137,8 @@ int store_s3_put_commit(struct s3_put *put, const struct s3_commit *commit, bool
 		return check_key_is_ours(put, err);
 	put->uncertain = status == 0 || status >= 500 || answer.broken;
 	if (status == 501 && is_new) /* no If-None-Match support: rely on our earlier HEAD */
-		return store_s3_put_commit(put, commit, false, err);
+		return store_s3_put_commit(put, query, body, len, false, err);
 	return exists ? key_exists_already(put, err) : -1;
-}
-
-static int put_whole(struct s3_put *put, struct err *err)
-{
-	const struct s3_part *part = &put->slots[put->filling];
-	const struct s3_commit commit = { .header = put->store->dialect->whole_header,
-					  .body = part->data,
-					  .body_len = part->len };
-
-	return store_s3_put_commit(put, &commit, !put->replaces, err);
 }
 
 /* --- an object in parts */
@@ -324,7 +314,6 @@ enum outcome { FAILED = -1, DONE, RETRY, UNCONDITIONAL };
 static enum outcome try_complete(struct s3_put *put, const struct s3_call *call, struct err *err)
 {
 	scoped(s3_answer) struct s3_answer answer;
-	struct s3_refusal refusal;
 	const bool was_uncertain = put->uncertain; /* after an earlier attempt */
 
 	put->uncertain = true;
@@ -338,18 +327,17 @@ static enum outcome try_complete(struct s3_put *put, const struct s3_call *call,
 		       : status == 412 ? key_exists_already(put, err)
 				       : FAILED;
 	}
-	int refused = s3_xml_complete(answer.http.body.data, answer.http.body.len, &refusal, err);
+	int refused =
+		s3_xml_complete(answer.http.body.data, answer.http.body.len, &answer.refusal, err);
 	if (refused == 0)
 		return check_key_is_ours(put, err) ? FAILED : DONE;
 	if (refused < 0) {
 		store_s3_hint_not_s3(err);
 		return err_in(err, "%s/%s: POST", put->s3.name, put->key);
 	}
-	answer.refusal = refusal;
 	s3_set_refusal_error(&put->s3, call, &answer, err);
-	return strcmp(refusal.code, "InternalError") == 0 || strcmp(refusal.code, "SlowDown") == 0
-		       ? RETRY
-		       : FAILED;
+	const char *code = answer.refusal.code;
+	return text_same(code, "InternalError") || text_same(code, "SlowDown") ? RETRY : FAILED;
 }
 
 int store_s3_complete_upload(struct s3_put *put, struct err *err)
@@ -391,8 +379,11 @@ int store_s3_put_end(void *impl, struct err *err)
 		if (join_part(put, &put->slots[(put->filling + i) % S3_SLOTS], err))
 			return -1;
 	}
+	const struct s3_part *only = &put->slots[put->filling];
 	if ((!put->replaces && check_key_is_free(put, err)) ||
-	    (put->parts ? put->store->dialect->complete_upload(put, err) : put_whole(put, err)))
+	    (put->parts
+		     ? put->store->dialect->complete_upload(put, err)
+		     : store_s3_put_commit(put, NULL, only->data, only->len, !put->replaces, err)))
 		return -1;
 	*err = ERR_INIT;
 	put->done = true;
@@ -416,18 +407,6 @@ static void remove_object(const struct s3_put *put, const struct s3 *cleanup)
 		log_at(0, "an object may be left on the server: %s", err.text);
 }
 
-/* After a failed put: removes what is on the server, also when the caller was interrupted. */
-static void undo_put(struct s3_put *put)
-{
-	struct s3 cleanup = for_cleanup(put->store->s3, CLEANUP_ATTEMPTS);
-
-	cleanup.cancel_fd = -1;
-	if (put->upload_id)
-		store_s3_abort(&cleanup, put->key, put->upload_id);
-	if (put->uncertain && !put->replaces) /* when replacing, ours may be the only one left */
-		remove_object(put, &cleanup);
-}
-
 void store_s3_put_stop(void *impl)
 {
 	struct s3_put *put = impl;
@@ -445,8 +424,15 @@ void store_s3_put_free(void *impl)
 		join_part(put, &put->slots[i], NO_ERR);
 		mem_unmap(put->slots[i].data, put->store->part_size);
 	}
-	if (!put->done)
-		undo_put(put);
+	if (!put->done) { /* remove what is on the server, also when the caller was interrupted */
+		struct s3 cleanup = for_cleanup(put->store->s3, CLEANUP_ATTEMPTS);
+		cleanup.cancel_fd = -1;
+		if (put->upload_id)
+			store_s3_abort(&cleanup, put->key, put->upload_id);
+		/* when replacing, ours may be the only one left */
+		if (put->uncertain && !put->replaces)
+			remove_object(put, &cleanup);
+	}
 	free(put->etags);
 	arena_free(put->arena);
 	free(put);

@@ -39,19 +39,13 @@ struct s3_put {
 	bool uncertain; /* the object may exist, though no answer said so */
 };
 
-/* A PUT that makes the object appear.  `query`, `header` and `body` may be NULL. */
-struct s3_commit {
-	const char *query, *header;
-	const void *body;
-	size_t body_len;
-};
-
 /*
- * Sends it, and checks that the object is ours and complete, even if an answer was lost.  With
- * is_new an existing object stays.  -1: STORE ("already exists"), or as s3_do().
+ * Sends the PUT that makes the object appear; without a query, the body is the whole object.
+ * Checks that the object is ours and complete, even if an answer was lost.  With is_new an existing
+ * object stays.  -1: STORE ("already exists"), or as s3_do().
  */
-int store_s3_put_commit(struct s3_put *put, const struct s3_commit *commit, bool is_new,
-			struct err *err);
+int store_s3_put_commit(struct s3_put *put, const char *query, const void *body, size_t len,
+			bool is_new, struct err *err);
 
 /* The multipart upload of S3 itself. */
 int store_s3_begin_upload(struct s3_put *put, struct err *err);

@@ -11,14 +11,13 @@
 
 enum { QUERY_MAX = 32 * 1024, PAGES_MAX = 100000 };
 
-/* Called for each object that existed at that time, in the order of the keys. */
-typedef int each_version_fn(void *arg, const struct s3_object *version, struct err *err);
-
 struct walk {
 	const struct store_s3 *store;
-	const char *prefix; /* of the keys */
-	each_version_fn *each;
+	const char *prefix;  /* of the keys */
+	store_each_fn *each; /* NULL: it looks for the key `prefix`, and sets *found and *query */
 	void *arg;
+	struct store_object *found;
+	struct buf *query;
 	char *key_marker, *version_marker; /* where the next page begins; NULL: at the start */
 	char *decided; /* the last key whose version was found; it may span pages */
 };
@@ -39,6 +38,22 @@ static void replace_text(char **text, const char *with)
 static int add_parameter(struct buf *query, const char *name, const char *value)
 {
 	return value && (buf_addf(query, "&%s=", name) || sigv4_encode(query, value, false));
+}
+
+/* Called for each object that existed at that time, in the order of the keys. */
+static int take_version(const struct walk *w, const struct s3_object *v, struct err *err)
+{
+	const struct store_object object = { v->key + strlen(w->store->prefix), v->size, v->at };
+
+	if (w->each)
+		return w->each(w->arg, &object, err);
+	if (!text_same(v->key, w->prefix))
+		return 0;
+	w->found->size = v->size;
+	w->found->at = v->at;
+	if (buf_adds(w->query, "versionId=") || sigv4_encode(w->query, v->version, false))
+		return err_set(err, ERR_STORE, "the id of a version is too long");
+	return 0;
 }
 
 /* 1: there is another page. */
@@ -70,7 +85,7 @@ static int walk_page(struct walk *w, struct err *err)
 		    strncmp(v->key, w->prefix, strlen(w->prefix)) != 0)
 			continue;
 		replace_text(&w->decided, v->key);
-		if (!v->is_deleted && w->each(w->arg, v, err))
+		if (!v->is_deleted && take_version(w, v, err))
 			return -1;
 	}
 	if (!page.truncated)
@@ -83,69 +98,33 @@ static int walk_page(struct walk *w, struct err *err)
 	return 1;
 }
 
-static int walk_versions(const struct store_s3 *store, const char *prefix, each_version_fn *each,
-			 void *arg, struct err *err)
+static int walk_versions(struct walk *walk, struct err *err)
 {
-	scoped(walk) struct walk walk = { store, prefix, each, .arg = arg };
-
 	for (size_t pages = 0; pages < PAGES_MAX; pages++) {
-		const int more = walk_page(&walk, err);
+		const int more = walk_page(walk, err);
 		if (more <= 0)
 			return more;
 	}
 	return err_set(err, ERR_STORE, "the listing of versions has too many pages");
 }
 
-struct listing {
-	size_t skip; /* bytes of the store's prefix */
-	store_each_fn *each;
-	void *arg;
-};
-
-static int list_version(void *arg, const struct s3_object *version, struct err *err)
-{
-	const struct listing *l = arg;
-	const struct store_object object = { version->key + l->skip, version->size, version->at };
-
-	return l->each(l->arg, &object, err);
-}
-
 int store_s3_list_versions(const struct store_s3 *store, const char *prefix, store_each_fn *each,
 			   void *arg, struct err *err)
 {
 	scoped(mem) char *keys = store_s3_key(store, prefix);
-	struct listing listing = { strlen(store->prefix), each, arg };
+	scoped(walk) struct walk walk = { store, keys, each, .arg = arg };
 
-	return walk_versions(store, keys, list_version, &listing, err);
-}
-
-struct search {
-	const char *key;
-	struct store_object *object;
-	struct buf *query;
-};
-
-static int take_version(void *arg, const struct s3_object *version, struct err *err)
-{
-	const struct search *s = arg;
-
-	if (!text_same(version->key, s->key))
-		return 0;
-	s->object->size = version->size;
-	s->object->at = version->at;
-	if (buf_adds(s->query, "versionId=") || sigv4_encode(s->query, version->version, false))
-		return err_set(err, ERR_STORE, "the id of a version is too long");
-	return 0;
+	return walk_versions(&walk, err);
 }
 
 int store_s3_find_version(const struct store_s3 *store, const char *key, struct store_object *out,
 			  char **query, bool *missing, struct err *err)
 {
 	scoped(buf) struct buf text = BUF_INIT(QUERY_MAX);
-	struct search search = { key, out, &text };
+	scoped(walk) struct walk walk = { store, key, .found = out, .query = &text };
 
 	*missing = false;
-	if (walk_versions(store, key, take_version, &search, err))
+	if (walk_versions(&walk, err))
 		return -1;
 	*missing = !text.len;
 	if (*missing)

@@ -228,7 +228,6 @@ static int rename_to_new(struct sftp_put *put, struct err *err)
 {
 	struct ssh_sftp *sftp = put->link->sftp;
 	struct ssh_sftp_info info;
-	struct err other = ERR_INIT;
 
 	/* Some servers violate the protocol and rename over an existing file. */
 	if (check_name_is_free(put, err))
@@ -239,7 +238,7 @@ static int rename_to_new(struct sftp_put *put, struct err *err)
 	if (err->code != ERR_REMOTE)
 		return sftp_set_error(put->store, put->name, err);
 	put->renaming = false; /* refused, so it was not done */
-	if (!ssh_sftp_stat(sftp, put->path, &info, &other))
+	if (!ssh_sftp_stat(sftp, put->path, &info, NO_ERR))
 		return store_exists_already(put->store->label, put->name, err);
 	return sftp_set_error(put->store, put->name, err);
 }

@@ -88,12 +88,10 @@ static int report_failures(const struct save *save, const struct err why[], stru
 
 static void warn_unreachable(const struct discovery *d)
 {
-	for (size_t i = 0; i < d->cluster.count; i++) {
-		if (d->hosts[i].read || member_runs(&d->hosts[i]))
-			continue;
-		log_warning("%s does not answer and is skipped: %s", d->hosts[i].node.name,
-			    d->hosts[i].why_no_answer);
-	}
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (!d->hosts[i].read && !member_runs(&d->hosts[i]))
+			log_warning("%s does not answer and is skipped: %s", d->hosts[i].node.name,
+				    d->hosts[i].why_no_answer);
 }
 
 static void warn_alarms(const struct save *save)
@@ -219,10 +217,8 @@ int save_refuse_rehearsal(const struct discovery *d, struct err *err)
 
 static int save_members(struct save *save, const char *member, struct err *err)
 {
-	struct err why[CLUSTER_MEMBERS_MAX];
+	struct err why[CLUSTER_MEMBERS_MAX] = { { .code = ERR_NONE } };
 
-	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
-		why[i] = ERR_INIT;
 	if (choose_members(save, member, why, err))
 		return -1;
 	warn_alarms(save);

@@ -1,8 +1,8 @@
 #include "backup/save_parts.h"
 
+#include "base/file.h"
 #include "cluster/member_state.h"
 
-#include <poll.h>
 #include <stdio.h>
 
 enum { HASH_MS = 60 * 1000, ROUNDS = 3, ROUND_PAUSE_MS = 1000 };
@@ -91,10 +91,9 @@ struct hash_round {
 static int ask_in_round(struct node *node, void *arg, struct err *err)
 {
 	const struct hash_round *round = arg;
-	struct pollfd cancel = { node->cancel_fd, POLLIN, 0 };
 
-	if (round->pause && poll(&cancel, 1, ROUND_PAUSE_MS) > 0)
-		return err_set(err, ERR_CANCELLED, "interrupted");
+	if (round->pause && file_wait_cancel(node->cancel_fd, ROUND_PAUSE_MS, err))
+		return -1;
 	return round->ask(node, round->save, err);
 }
 

@@ -147,10 +147,10 @@ static bool wants_pki(const struct save_settings *settings, const struct save_ta
 	return has_control_plane(d);
 }
 
-int save_extras_read(struct save_extras *extras, const struct save_settings *settings,
-		     const struct save_target *target, struct discovery *found, size_t chosen,
-		     uint64_t deadline, struct err *err)
+int save_extras_read(struct save *save, size_t chosen, struct err *err)
 {
+	struct save_extras *extras = &save->extras;
+	struct discovery *found = save->found;
 	struct extras_job job = { extras, found, chosen, .prefix = discover_key_prefix(found) };
 	struct metadata before = { .cluster.ca_fingerprint = found->cluster.ca_fingerprint };
 	bool read[CLUSTER_MEMBERS_MAX] = { false };
@@ -167,9 +167,9 @@ int save_extras_read(struct save_extras *extras, const struct save_settings *set
 	for (size_t i = old_warnings; i < found->warning_count; i++)
 		log_warning("%s", found->warnings[i]);
 	/* A mount that hangs must not use up the time of the snapshot. */
-	const uint64_t now = now_ms();
+	const uint64_t now = now_ms(), deadline = save->deadline;
 	job.deadline = deadline_sooner(deadline > now ? now + (deadline - now) / 2 : now, PKI_MS);
-	if (!wants_pki(settings, target, found) || !read_pki(&job, read, &before, why))
+	if (!wants_pki(save->settings, save->target, found) || !read_pki(&job, read, &before, why))
 		return 0;
 	if (why->code == ERR_CANCELLED) {
 		*err = *why;
@@ -183,27 +183,6 @@ int save_extras_read(struct save_extras *extras, const struct save_settings *set
 						  : "run save on a control plane, or name one in "
 						    "--nodes");
 	return 0;
-}
-
-int save_extras_put(const struct save_extras *extras, const struct save_target *target,
-		    const struct save_object *object, struct encoder *encoder, struct err *err)
-{
-	scoped(store_put) struct store_put *put = store_put(object->store, object->pki, err);
-
-	if (put && !encoder_init(encoder, &target->encoder, store_put_sink(put), err) &&
-	    !pki_archive_write(&extras->pki, encoder->first, err))
-		return 0;
-	store_put_stop(put);
-	encoder_release(encoder); /* before `put`, to which it writes */
-	return -1;
-}
-
-void save_extras_fill(const struct save_extras *extras, struct discovery *found,
-		      struct metadata *metadata)
-{
-	metadata->took_ms = now_ms() - extras->began;
-	metadata->cluster_uid = extras->uid;
-	pki_fingerprints_common(found, extras->fingerprints, metadata->fingerprints);
 }
 
 /*
@@ -245,9 +224,4 @@ int save_find_needed_keys(struct save *save, size_t member, struct err *err)
 			    "kubectl etcd-backup status --from STORE names the last files with it",
 			    lost);
 	return 0;
-}
-
-void save_extras_release(struct save_extras *extras)
-{
-	pki_archive_release(&extras->pki);
 }

@@ -126,6 +126,8 @@ void save_fill_metadata(struct save *save, size_t member)
 		.storage_version =
 			*stream->status.storage_version ? stream->status.storage_version : NULL,
 		.taken_at = save->taken_at,
+		.took_ms = now_ms() - save->extras.began,
+		.cluster_uid = save->extras.uid,
 		.set = save->set[0] ? save->set : NULL,
 		.missing_resources = other_etcd_resources(save->found, NULL),
 		.needed_keys = part->needed_keys,
@@ -144,7 +146,8 @@ void save_fill_metadata(struct save *save, size_t member)
 	part->metadata.unlisted_members =
 		unlisted_members(save->found->arena, &stream->members, save->found->listed,
 				 save->found->listed_count, part->metadata.etcd_version);
-	save_extras_fill(&save->extras, save->found, &part->metadata);
+	pki_fingerprints_common(save->found, save->extras.fingerprints,
+				part->metadata.fingerprints);
 	if (save->target->recipients.count) {
 		char recipients[AGE_RECIPIENTS_HASH];
 		age_recipients_hash(&save->target->recipients, recipients);
@@ -297,18 +300,30 @@ static void sign_metadata_text(struct save_part *part)
 
 static int store_metadata(struct save_part *part, struct err *err)
 {
-	scoped(store_put) struct store_put *put = NULL;
 	struct buf *text = &part->metadata_text;
 
 	*text = (struct buf)BUF_INIT(METADATA_MAX);
 	if (!write_metadata_text(&part->metadata, text, err)) {
 		sign_metadata_text(part);
-		put = store_put(part->object.store, part->object.metadata, err);
-		if (put && !sink_write(store_put_sink(put), text->data, text->len, err) &&
-		    !sink_end(store_put_sink(put), err))
+		if (!store_write(part->object.store, part->object.metadata, text, err))
 			return 0;
 	}
 	return err_in(err, "the metadata could not be written, so the snapshot is not kept");
+}
+
+/* The part's pki_encoder gets the size and hash of what is stored. */
+static int put_pki(const struct save *save, struct save_part *part, struct err *err)
+{
+	scoped(store_put) struct store_put *put =
+		store_put(part->object.store, part->object.pki, err);
+	struct encoder *encoder = &part->pki_encoder;
+
+	if (put && !encoder_init(encoder, &save->target->encoder, store_put_sink(put), err) &&
+	    !pki_archive_write(&save->extras.pki, encoder->first, err))
+		return 0;
+	store_put_stop(put);
+	encoder_release(encoder); /* before `put`, to which it writes */
+	return -1;
 }
 
 /* Stores the control plane's files, and names them in the metadata.  *unread: see read_back. */
@@ -320,7 +335,7 @@ static int store_pki(const struct save *save, struct save_part *part, struct err
 	*err = save->extras.pki_err;
 	if (!save->extras.with_pki)
 		return err->code ? -1 : 0;
-	if (!save_extras_put(&save->extras, save->target, &part->object, &part->pki_encoder, err)) {
+	if (!put_pki(save, part, err)) {
 		part->metadata.control_plane_files = (struct metadata_stored){
 			.name = part->object.pki,
 			.sha256 = part->pki_encoder.stored.sha256, /* always encrypted */
@@ -335,7 +350,7 @@ static int store_pki(const struct save *save, struct save_part *part, struct err
 	}
 	part->metadata.control_plane_files.name = NULL;
 	if (err->code != ERR_CANCELLED) /* then all is removed */
-		save_object_remove_pki(&part->object);
+		save_remove_stored(part->object.store, part->object.pki);
 	return -1;
 }
 

@@ -23,20 +23,18 @@ struct save_object {
 void save_target_name(struct save_target *target, const char *cluster);
 
 /*
- * Opens the store and sets the names, which include `member` unless it is NULL.  Release the object
+ * Opens the store and sets the names, which include `member` unless it is NULL.  Close the store
  * even on failure.  -1: STORE (a name already exists), or the store's error.
  */
-int save_object_open(struct save_object *object, struct save_target *target,
-		     const struct save_settings *settings, const char *member, int cancel_fd,
-		     struct err *err);
-void save_object_release(struct save_object *object);
+int save_object_open(struct save_object *object, struct save_target *target, const char *member,
+		     int cancel_fd, struct err *err);
 
 /*
  * After a failure: removes what was stored without a metadata file.  Warns of what cannot be
  * removed.
  */
 void save_object_remove(struct save_object *object);
-void save_object_remove_pki(struct save_object *object); /* only the control plane's files */
+void save_remove_stored(struct store *store, const char *name); /* only one of its objects */
 
 /*
  * Sets metadata->previous to the newest snapshot of the cluster in `own`, if any.  Reads metadata
@@ -53,6 +51,7 @@ int save_target_previous(struct save_target *target, struct store *store,
  * cluster's UID and the control plane's files.  All are read before the snapshot is taken.
  */
 
+struct save;
 struct save_extras {
 	uint64_t began; /* milliseconds, monotonic */
 	struct pki_fingerprints fingerprints[CLUSTER_MEMBERS_MAX];
@@ -66,21 +65,9 @@ struct save_extras {
 /*
  * Reads the extras from all nodes whose manifests were read, and from the etcd of node `chosen`.
  * Warns of what is missing.  A snapshot is worth having without them, so -1 is only CANCELLED.
- * The files get at most half of the time until `deadline`.
+ * The files get at most half of the time until the save's deadline.
  */
-int save_extras_read(struct save_extras *extras, const struct save_settings *settings,
-		     const struct save_target *target, struct discovery *found, size_t chosen,
-		     uint64_t deadline, struct err *err);
-
-/* Stores the control plane's files; `encoder` gets their size and hash.  -1: as store_put. */
-int save_extras_put(const struct save_extras *extras, const struct save_target *target,
-		    const struct save_object *object, struct encoder *encoder, struct err *err);
-
-/* Copies the extras into the metadata, which borrows strings from `found` and `extras`. */
-void save_extras_fill(const struct save_extras *extras, struct discovery *found,
-		      struct metadata *metadata);
-
-void save_extras_release(struct save_extras *extras); /* also when never used */
+int save_extras_read(struct save *save, size_t chosen, struct err *err);
 
 /* --- The state of a save: one part per chosen member, at that member's index. */
 
@@ -93,6 +80,7 @@ enum save_stage {
 
 /* One member's snapshot. */
 struct save_part {
+	const struct save_target *target;
 	enum save_stage stage;
 	struct err err; /* why it failed; at SAVE_COMPLETE: why it is unverified, or has no keys */
 	struct save_object object;
@@ -220,4 +208,4 @@ void save_result_fill(struct save_result *out);
 /*
  * Begins the part's object, and the encoder that writes to it.  -1: as store_put and encoder_init.
  */
-int save_open_encoder(const struct save *save, struct save_part *part, struct err *err);
+int save_open_encoder(struct save_part *part, struct err *err);

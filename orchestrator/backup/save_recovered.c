@@ -19,10 +19,10 @@ static int write_file(const struct snapshot_file *file, struct sink *to, struct 
 	return sink_end(to, err);
 }
 
-static int write_metadata(const struct save_settings *settings, const struct save_target *target,
-			  const struct snapshot *recovered, struct save_part *part, struct err *err)
+static int write_metadata(const struct snapshot *recovered, struct save_part *part, struct err *err)
 {
-	const struct encoder_settings *encoder = &target->encoder;
+	const struct encoder_settings *encoder = &part->target->encoder;
+	const struct save_settings *settings = part->target->settings;
 	struct metadata *metadata = &part->metadata;
 
 	metadata->stored = (struct metadata_stored){
@@ -39,14 +39,7 @@ static int write_metadata(const struct save_settings *settings, const struct sav
 	memcpy(metadata->tags, settings->tags.items, sizeof(settings->tags.items));
 	if (metadata_write(metadata, &part->metadata_text, err))
 		return -1;
-	scoped(store_put) struct store_put *put =
-		store_put(part->object.store, part->object.metadata, err);
-	return !put ||
-			       sink_write(store_put_sink(put), part->metadata_text.data,
-					  part->metadata_text.len, err) ||
-			       sink_end(store_put_sink(put), err)
-		       ? -1
-		       : 0;
+	return store_write(part->object.store, part->object.metadata, &part->metadata_text, err);
 }
 
 int save_recovered(const struct save_target *target, const struct snapshot *recovered,
@@ -56,14 +49,13 @@ int save_recovered(const struct save_target *target, const struct snapshot *reco
 	struct save_part *part = &save->parts[0];
 
 	save->chosen[0] = true;
+	part->target = save->target;
 	part->metadata_text = (struct buf)BUF_INIT(METADATA_MAX);
 	part->metadata = recovered->metadata;
-	if (save_object_open(&part->object, save->target, save->settings, NULL, -1, err) ||
-	    save_open_encoder(save, part, err) ||
-	    write_file(&recovered->file, part->encoder.first, err))
+	if (save_object_open(&part->object, save->target, NULL, -1, err) ||
+	    save_open_encoder(part, err) || write_file(&recovered->file, part->encoder.first, err))
 		return -1;
-	if (recovered->has_metadata && part->object.store &&
-	    write_metadata(save->settings, save->target, recovered, part, err)) {
+	if (recovered->has_metadata && part->object.store && write_metadata(recovered, part, err)) {
 		save_object_remove(&part->object);
 		return -1;
 	}

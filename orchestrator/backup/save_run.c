@@ -86,9 +86,9 @@ static int open_objects(struct save *save, struct err *err)
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		struct save_part *part = &save->parts[i];
-		if (!save->chosen[i])
-			continue;
-		if (save_object_open(&part->object, save->target, save->settings,
+		part->target = save->target;
+		if (save->chosen[i] &&
+		    save_object_open(&part->object, save->target,
 				     save->set[0] ? d->cluster.members[i].name : NULL,
 				     d->hosts[0].node.cancel_fd, err))
 			return -1;
@@ -138,27 +138,26 @@ static int write_stdout(struct sink *sink, const void *data, size_t len, struct 
 						    : 0;
 }
 
-int save_open_encoder(const struct save *save, struct save_part *part, struct err *err)
+int save_open_encoder(struct save_part *part, struct err *err)
 {
 	static struct sink to_stdout = { .write = write_stdout };
 
 	if (part->object.store &&
 	    !(part->put = store_put(part->object.store, part->object.snapshot, err)))
 		return -1;
-	return encoder_init(&part->encoder, &save->target->encoder,
+	return encoder_init(&part->encoder, &part->target->encoder,
 			    part->put ? store_put_sink(part->put) : &to_stdout, err);
 }
 
 static int open_encoders(struct save *save, struct err *err)
 {
 	for (size_t i = 0; i < save->found->cluster.count; i++) {
-		struct save_part *part = &save->parts[i];
 		if (!save->chosen[i])
 			continue;
 		if (save_check_metadata(save, i, err))
 			return err_in(err, "the metadata of %s",
 				      save->found->cluster.members[i].name);
-		if (save_open_encoder(save, part, err))
+		if (save_open_encoder(&save->parts[i], err))
 			return -1;
 	}
 	return 0;
@@ -190,20 +189,14 @@ static const char *save_database_file(const struct save *save, size_t member)
 			    d->cluster.members[member].data_dir);
 }
 
-struct part_of {
-	const struct save *save;
-	struct save_part *part;
-};
-
 static struct sink *begin_part_again(void *arg, struct err *err)
 {
-	const struct part_of *of = arg;
-	struct save_part *part = of->part;
+	struct save_part *part = arg;
 
 	encoder_release(&part->encoder);
 	store_put_free(part->put);
 	part->put = NULL;
-	return save_open_encoder(of->save, part, err) ? NULL : part->encoder.first;
+	return save_open_encoder(part, err) ? NULL : part->encoder.first;
 }
 
 /* Streams the member's snapshot into its encoder.  The object has no name in the store yet. */
@@ -211,13 +204,12 @@ static int stream_part(struct node *node, void *arg, struct err *err)
 {
 	struct save *save = arg;
 	struct save_part *part = &save->parts[node->index];
-	struct part_of of = { save, part };
 
 	part->stream =
 		(struct member_snapshot){ .member = &save->found->cluster.members[node->index],
 					  .to = part->encoder.first,
 					  .begin_again = part->put ? begin_part_again : NULL,
-					  .arg = &of,
+					  .arg = part,
 					  .shows_progress = !save->settings->quiet &&
 							    node->index == first_chosen(save),
 					  .deadline = save->deadline,
@@ -237,13 +229,11 @@ static int name_part(struct node *node, void *arg, struct err *err)
 	return sink_end(save->parts[node->index].encoder.first, err);
 }
 
-static int compare_members(struct save *save, struct err *err)
+static int compare_members(struct save *save, const bool begun[], struct err *err)
 {
 	struct discovery *d = save->found;
-	bool begun[CLUSTER_MEMBERS_MAX] = { false };
 	uint64_t largest = 0;
 
-	save_at(save, SAVE_BEGUN, begun);
 	for (size_t i = 0; i < d->cluster.count; i++)
 		if (begun[i] && save->parts[i].stream.snapshot.size > largest)
 			largest = save->parts[i].stream.snapshot.size;
@@ -260,13 +250,10 @@ static int compare_members(struct save *save, struct err *err)
 /* Handles one part at a time, because each may need memory for a whole database. */
 static int complete_parts(struct save *save, struct err *err)
 {
-	bool named[CLUSTER_MEMBERS_MAX] = { false };
-
-	save_at(save, SAVE_NAMED, named);
 	for (size_t i = 0; i < save->found->cluster.count; i++) {
 		bool only[CLUSTER_MEMBERS_MAX] = { false };
-		only[i] = named[i];
-		if (!named[i])
+		only[i] = save->parts[i].stage == SAVE_NAMED;
+		if (!only[i])
 			continue;
 		save_fill_metadata(save, i);
 		if (run_on_parts(save, save_complete, only, SAVE_COMPLETE, err))
@@ -281,9 +268,7 @@ int save_run(struct save *save, struct err *err)
 
 	save_target_name(save->target, save->found->cluster.name);
 	/* Fail early if possible, before a snapshot is taken. */
-	if (open_objects(save, err) ||
-	    save_extras_read(&save->extras, save->settings, save->target, save->found,
-			     first_chosen(save), save->deadline, err) ||
+	if (open_objects(save, err) || save_extras_read(save, first_chosen(save), err) ||
 	    fleet_run_on(save->found->fleet, first_chosen(save), read_previous, save, err) ||
 	    open_encoders(save, err))
 		return fail_all(save, err);
@@ -296,7 +281,7 @@ int save_run(struct save *save, struct err *err)
 	if (!save_at(save, SAVE_BEGUN, begun))
 		return first_error(save, err);
 	save->taken_at = now_unix();
-	if (compare_members(save, err))
+	if (compare_members(save, begun, err))
 		return fail_all(save, err);
 	for (size_t i = 0; i < save->found->cluster.count; i++)
 		if (begun[i] && save_find_needed_keys(save, i, err))
@@ -308,7 +293,7 @@ int save_run(struct save *save, struct err *err)
 
 void save_release(struct save *save)
 {
-	save_extras_release(&save->extras);
+	pki_archive_release(&save->extras.pki);
 	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
 		struct save_part *part = &save->parts[i];
 		if (!save->chosen[i])
@@ -316,7 +301,7 @@ void save_release(struct save *save)
 		encoder_release(&part->encoder);
 		encoder_release(&part->pki_encoder);
 		store_put_free(part->put);
-		save_object_release(&part->object);
+		store_close(part->object.store);
 		buf_release(&part->metadata_text);
 		etcd_client_free(part->signer);
 	}

@@ -142,10 +142,9 @@ int save_target_init(struct save_target *target, const struct save_settings *set
 	*target = (struct save_target){ .settings = settings,
 					.arena = arena_new(),
 					.keys = settings->keys };
-	if (!file == !settings->store->to) {
+	if (!file == !settings->store->to)
 		return err_set(err, ERR_USAGE, "save needs FILE or --to URL%s",
 			       file ? ", not both" : "");
-	}
 	target->url = settings->store->to;
 	if (file && (strcmp(file, "-") == 0 ? use_stdout(target, settings, err)
 					    : use_file(target, file, err)))
@@ -175,9 +174,8 @@ static const char *safe_name(struct arena *arena, const char *text)
 /* "prod-20260821T104107Z" */
 void save_target_name(struct save_target *target, const char *cluster)
 {
-	char when[21];
+	const char *when = TIME_TEXT(now_unix());
 
-	time_text(now_unix(), when);
 	target->stem = arena_printf(target->arena, "%s-%.4s%.2s%.2sT%.2s%.2s%.2sZ",
 				    safe_name(target->arena, cluster), when, when + 5, when + 8,
 				    when + 11, when + 14, when + 17);
@@ -197,9 +195,8 @@ static int check_no_object(const struct save_target *target, struct store *store
 	return err_hint(err, "a snapshot is never overwritten: choose another name");
 }
 
-int save_object_open(struct save_object *object, struct save_target *target,
-		     const struct save_settings *settings, const char *member, int cancel_fd,
-		     struct err *err)
+int save_object_open(struct save_object *object, struct save_target *target, const char *member,
+		     int cancel_fd, struct err *err)
 {
 	struct arena *arena = target->arena;
 	const char *slash = target->file ? strrchr(target->file, '/') : NULL;
@@ -208,23 +205,23 @@ int save_object_open(struct save_object *object, struct save_target *target,
 		object->shown = object->snapshot = target->file;
 		return 0;
 	}
-	if (store_options_open(settings->store, target->url, cancel_fd, &object->store, err))
+	if (store_options_open(target->settings->store, target->url, cancel_fd, &object->store,
+			       err))
 		return -1;
 	if (target->file) {
 		object->shown = target->file;
 		object->snapshot = slash ? slash + 1 : target->file;
-		object->metadata = arena_printf(arena, "%s.json", object->snapshot);
 	} else {
 		object->shown = member ? arena_printf(arena, "%s-%s", target->stem,
 						      safe_name(arena, member))
 				       : target->stem;
 		object->snapshot = arena_printf(arena, "%s%s", object->shown,
 						encoder_suffix(&target->encoder));
-		object->metadata = arena_printf(arena, "%s.json", object->shown);
 	}
+	const char *stem = target->file ? object->snapshot : object->shown;
+	object->metadata = arena_printf(arena, "%s.json", stem);
 	if (target->takes_pki) /* the snapshot's ending without ".db" */
-		object->pki = arena_printf(arena, "%s.pki.tar%s",
-					   target->file ? object->snapshot : object->shown,
+		object->pki = arena_printf(arena, "%s.pki.tar%s", stem,
 					   encoder_suffix(&target->encoder) + strlen(".db"));
 	if (check_no_object(target, object->store, object->snapshot, err) ||
 	    check_no_object(target, object->store, object->metadata, err))
@@ -232,34 +229,20 @@ int save_object_open(struct save_object *object, struct save_target *target,
 	return object->pki ? check_no_object(target, object->store, object->pki, err) : 0;
 }
 
-static void remove_stored(struct store *store, const char *name)
+void save_remove_stored(struct store *store, const char *name)
 {
-	struct store_object object;
-	struct err why = ERR_INIT, ignored = ERR_INIT;
-	bool missing = false;
+	struct err why = ERR_INIT;
 
-	if (!store || !name || !store_remove(store, name, &why) ||
-	    (store_stat(store, name, &object, &missing, &ignored) && missing))
+	if (!store || !name || !store_remove(store, name, &why) || store_lacks(store, name))
 		return;
 	log_at(0, "%s could not be removed, and remains in the store without a metadata file: %s",
 	       name, why.text);
 }
 
-void save_object_remove_pki(struct save_object *object)
-{
-	remove_stored(object->store, object->pki);
-}
-
 void save_object_remove(struct save_object *object)
 {
-	remove_stored(object->store, object->snapshot);
-	save_object_remove_pki(object);
-}
-
-void save_object_release(struct save_object *object)
-{
-	store_close(object->store);
-	object->store = NULL;
+	save_remove_stored(object->store, object->snapshot);
+	save_remove_stored(object->store, object->pki);
 }
 
 /* How many metadata files are read: the newest may belong to other clusters of the same name. */
@@ -281,27 +264,16 @@ static int add_candidate(void *arg, const struct store_object *object, struct er
 
 	(void)err;
 	/* The prefix "prod-" also matches snapshots of a cluster called "prod-2eu". */
-	if (!text_ends(name, ".json") || drill_report_is_name(name) ||
-	    catalog_name_cluster(name, &ignored) != c->cluster_len)
+	if (!catalog_is_metadata(name) || catalog_name_cluster(name, &ignored) != c->cluster_len)
 		return 0;
 	while (at && strcmp(c->names[at - 1], name) < 0)
 		at--;
 	if (at == CANDIDATES_MAX)
 		return 0;
 	c->count += c->count < CANDIDATES_MAX;
-	for (size_t i = c->count - 1; i > at; i--)
-		c->names[i] = c->names[i - 1];
+	memmove(c->names + at + 1, c->names + at, (c->count - 1 - at) * sizeof(*c->names));
 	c->names[at] = arena_strdup(c->arena, name);
 	return 0;
-}
-
-/* The directory does not exist yet, so it cannot be listed.  The first snapshot creates it. */
-static bool is_new_directory(struct store *store)
-{
-	struct store_object object;
-	bool missing = false;
-
-	return store_stat(store, "none.json", &object, &missing, NO_ERR) && missing;
 }
 
 /*
@@ -324,8 +296,9 @@ int save_target_previous(struct save_target *target, struct store *store,
 
 	if (target->file)
 		return 0;
+	/* A directory that does not exist yet cannot be listed.  The first snapshot creates it. */
 	if (store_list(store, prefix, add_candidate, &found, err))
-		return is_new_directory(store) ? (*err = ERR_INIT, 0) : -1;
+		return store_lacks(store, "none.json") ? (*err = ERR_INIT, 0) : -1;
 	for (size_t i = 0; i < found.count; i++) {
 		size_t len = strlen(found.names[i]) - strlen(".json");
 		const char *name = arena_strndup(arena, found.names[i], len);

@@ -20,19 +20,6 @@ struct journal {
 	bool torn; /* the last line lacks its newline */
 };
 
-/* The cluster's name as a file name. */
-static char *file_name(const char *name)
-{
-	char *copy = mem_strdup(*name ? name : "_");
-
-	for (char *at = copy; *at; at++)
-		if (!isalnum((unsigned char)*at) && !strchr("-_.", *at))
-			*at = '_';
-	if (copy[0] == '.')
-		copy[0] = '_';
-	return copy;
-}
-
 char *journal_dir(const char *directory)
 {
 	const char *state = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
@@ -49,7 +36,11 @@ char *journal_dir(const char *directory)
 static char *journal_file(const char *directory, const char *cluster, const char *run, unsigned nth)
 {
 	scoped(mem) char *above = journal_dir(directory);
-	scoped(mem) char *name = file_name(cluster);
+	scoped(mem) char *name = mem_strdup(*cluster ? cluster : "_");
+
+	for (char *at = name; *at; at++)
+		if (!isalnum((unsigned char)*at) && !strchr(at == name ? "-_" : "-_.", *at))
+			*at = '_';
 
 	return nth == 1 ? mem_printf("%s/%s/%s.jsonl", above, name, run)
 			: mem_printf("%s/%s/%s.%u.jsonl", above, name, run, nth);
@@ -148,9 +139,8 @@ static bool is_journal_of(const char *path, const char *run)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct journal_story story;
-	struct err bad = ERR_INIT;
 
-	return !journal_read(path, arena, &story, &bad) && strcmp(story.run, run) == 0;
+	return !journal_read(path, arena, &story, NO_ERR) && strcmp(story.run, run) == 0;
 }
 
 struct journal *journal_reopen(const char *directory, const char *cluster, const char *run,

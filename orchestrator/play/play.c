@@ -10,11 +10,13 @@
 
 enum { ATTEMPTS = 3, MARK_MS = 10 * 1000 };
 
-/* The last line of the journal.  Nothing depends on it any more: an error is ignored. */
-static void write_end(const struct play *play, const char *outcome)
+/* Writes the journal's last line.  Nothing depends on it any more: an error is ignored. */
+static enum play_outcome end_with(const struct play *play, enum play_outcome outcome,
+				  const char *text)
 {
 	if (play->journal)
-		journal_add(play->journal, "end", NULL, NULL, outcome, NO_ERR);
+		journal_add(play->journal, "end", NULL, NULL, text, NO_ERR);
+	return outcome;
 }
 
 /* The first step that changes anything: it locks the nodes. */
@@ -173,19 +175,13 @@ static enum play_outcome fail_before_commit(struct play *play, size_t begun, str
 		struct err errs[FLEET_MAX], ignored = ERR_INIT;
 		if (begun == lock + 1)
 			play_step(play, lock, true, NULL, errs, &ignored);
-		write_end(play, err->text);
-		return PLAY_NEEDS_YOU;
+		return end_with(play, PLAY_NEEDS_YOU, err->text);
 	}
-	if (begun <= lock) {
-		write_end(play, "untouched");
-		return PLAY_UNTOUCHED;
-	}
-	if (undo_from(play, begun, err)) {
-		write_end(play, "an undo failed");
-		return PLAY_NEEDS_YOU;
-	}
-	write_end(play, "undone");
-	return PLAY_UNDONE;
+	if (begun <= lock)
+		return end_with(play, PLAY_UNTOUCHED, "untouched");
+	if (undo_from(play, begun, err))
+		return end_with(play, PLAY_NEEDS_YOU, "an undo failed");
+	return end_with(play, PLAY_UNDONE, "undone");
 }
 
 /* *begun: how many steps have begun, this one included, and must be undone when it fails. */
@@ -212,11 +208,14 @@ static int step_before_commit(struct play *play, size_t i, size_t *begun, struct
  * the others go on: their API servers must not stay down because one node has died.  All keep their
  * locks then, for a resume.
  */
-static int steps_after_commit(struct play *play, struct err *err)
+static enum play_outcome play_after_commit(struct play *play, struct err *err)
 {
 	const struct playbook *book = play->playbook;
 	bool left_out[FLEET_MAX] = { false }, still_locked = false;
 	struct err first = ERR_INIT;
+
+	fleet_shield(play->fleet);
+	play->deadline = 0;
 	bool can_continue = play_note_commit(play, left_out, &first);
 
 	note_left_out(play, left_out);
@@ -243,23 +242,14 @@ static int steps_after_commit(struct play *play, struct err *err)
 			break;
 		}
 	}
-	if (!first.code)
-		return 0;
+	play->done = !first.code;
+	if (play->done)
+		return end_with(play, PLAY_DONE, NULL);
 	*err = first;
 	if (still_locked)
 		snprintf(err->text, sizeof(err->text), "%.400s%s", first.text,
 			 " (the other nodes continued, but are still locked)");
-	return -1;
-}
-
-static enum play_outcome play_after_commit(struct play *play, struct err *err)
-{
-	fleet_shield(play->fleet);
-	play->deadline = 0;
-	int failed = steps_after_commit(play, err);
-	write_end(play, failed ? err->text : NULL);
-	play->done = !failed;
-	return failed ? PLAY_NEEDS_YOU : PLAY_DONE;
+	return end_with(play, PLAY_NEEDS_YOU, err->text);
 }
 
 /*
@@ -317,26 +307,10 @@ enum play_outcome play_undo(struct play *play, struct err *err)
 	if (fleet_catch_signals(play->fleet, stop_at_once, play, err))
 		return PLAY_NEEDS_YOU; /* not reached: libuv has no signals */
 	struct err undo_err = ERR_INIT;
-	if (!undo_from(play, play->playbook->commit, &undo_err)) {
-		write_end(play, play->done ? NULL : "undone"); /* a drill that went well */
-		return PLAY_UNDONE;
-	}
+	if (!undo_from(play, play->playbook->commit, &undo_err)) /* done: a drill that went well */
+		return end_with(play, PLAY_UNDONE, play->done ? NULL : "undone");
 	*err = undo_err;
-	write_end(play, "an undo failed");
-	return PLAY_NEEDS_YOU;
-}
-
-/* Leaves out the nodes that no longer answer.  True: some node failed. */
-static bool leave_out_unreachable(const struct play *play, const struct err errs[], bool left_out[])
-{
-	bool failed = false;
-
-	for (size_t n = 0; n < fleet_count(play->fleet); n++) {
-		const enum err_code code = errs[n].code;
-		left_out[n] |= code && code != ERR_REMOTE && code != ERR_UNSAFE;
-		failed |= code != ERR_NONE;
-	}
-	return failed;
+	return end_with(play, PLAY_NEEDS_YOU, "an undo failed");
 }
 
 int play_checks(struct play *play, bool left_out[], struct err *err)
@@ -346,11 +320,17 @@ int play_checks(struct play *play, bool left_out[], struct err *err)
 
 	for (size_t i = 0; i < book->count && book->steps[i].type->kind != STEP_CHANGES; i++) {
 		struct err step_err = ERR_INIT;
-		bool complete = true;
-		for (size_t n = 0; n < fleet_count(play->fleet); n++)
-			complete = complete && !left_out[n];
-		bool failed = play_step(play, i, false, left_out, errs, &step_err) != 0;
-		bool node_failed = leave_out_unreachable(play, errs, left_out);
+		const bool failed = play_step(play, i, false, left_out, errs, &step_err) != 0;
+		bool complete = true, node_failed = false;
+
+		for (size_t n = 0; n < fleet_count(play->fleet); n++) {
+			const enum err_code code = errs[n].code;
+
+			complete &= !left_out[n];
+			node_failed |= code != ERR_NONE;
+			/* it no longer answers */
+			left_out[n] |= code && code != ERR_REMOTE && code != ERR_UNSAFE;
+		}
 		/* whether the nodes agree with each other is only known when none is left out */
 		if ((node_failed || (failed && complete)) && !first.code)
 			first = step_err;
@@ -366,15 +346,7 @@ int play_checks(struct play *play, bool left_out[], struct err *err)
 
 int play_status(enum play_outcome outcome, const struct err *err)
 {
-	switch (outcome) {
-	case PLAY_DONE:
-		return 0;
-	case PLAY_UNDONE:
-		return 4;
-	case PLAY_NEEDS_YOU:
-		return 5;
-	case PLAY_UNTOUCHED:
-		break;
-	}
-	return err_status(err->code);
+	static const int statuses[] = { [PLAY_DONE] = 0, [PLAY_UNDONE] = 4, [PLAY_NEEDS_YOU] = 5 };
+
+	return outcome == PLAY_UNTOUCHED ? err_status(err->code) : statuses[outcome];
 }

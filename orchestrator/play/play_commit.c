@@ -34,12 +34,11 @@ static int mark_committed(struct node *node, const struct play_ctx *ctx, uint64_
 			  struct err *err)
 {
 	scoped(mem) char *directory = path_run(ctx, NULL);
-	scoped(mem) char *mark = path_run(ctx, MARK_COMMITTED);
-	const char *const paths[] = { directory, mark };
 	bool there[2];
 	int failed;
 
-	if (probe_exist(node, paths, 2, deadline, there, err))
+	if (probe_exist(node, argv(directory, RUN_PATH(ctx->run, MARK_COMMITTED)), 2, deadline,
+			there, err))
 		return err_in(err, "recording the point of no return");
 	if (!there[0]) /* the run has ended on this node, and was cleaned */
 		return 0;

@@ -14,10 +14,9 @@ static int call_guarded(struct node *node, void *arg, struct err *err)
 {
 	const struct call *call = arg;
 	const struct play_ctx *ctx = call->ctx;
-	scoped(mem) char *path = path_run(ctx, "holder");
 	scoped(mem) char *message = mem_printf(
 		"another process has taken over run %s, or has finished it: stopping", ctx->run);
-	struct node_guard guard = { .path = path,
+	struct node_guard guard = { .path = RUN_PATH(ctx->run, "holder"),
 				    .text = ctx->holder,
 				    .may_be_missing = !play_node(ctx, node)->holder_written,
 				    .message = message };

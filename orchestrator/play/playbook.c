@@ -111,14 +111,12 @@ static int read_step(const struct tree *map, struct playbook_step *step, struct 
 	if (!step->type)
 		return err_set(err, ERR_CONFIG, "playbook line %zu: unknown step \"%s\"",
 			       map->line + 1, name);
-	if (undo) {
-		if (!step->type->inverse || strcmp(undo, step->type->inverse) != 0)
-			return err_set(err, ERR_CONFIG,
-				       "playbook line %zu: %s is undone by %s, not by \"%s\"",
-				       map->line + 1, name,
-				       step->type->inverse ? step->type->inverse : "nothing", undo);
-		step->undo = step_type_find(undo);
-	}
+	if (undo && !text_same(undo, step->type->inverse))
+		return err_set(err, ERR_CONFIG,
+			       "playbook line %zu: %s is undone by %s, not by \"%s\"",
+			       map->line + 1, name,
+			       step->type->inverse ? step->type->inverse : "nothing", undo);
+	step->undo = undo ? step_type_find(undo) : NULL;
 	if (read_on(map, step, err) || read_ahead(map, step, err))
 		return -1;
 	return read_timeout(map, step->type, &step->timeout_ms, err);

@@ -110,10 +110,9 @@ static const char *why_not_read(const struct host *found)
 /* Whether it lets us in, and is of the same cluster as the others. */
 static void check_node(struct preflight *p, const struct node *node, const struct host *found)
 {
-	static const struct err none = { .code = ERR_NONE };
 	const struct err other_ca = other_ca_error(found);
 
-	add_row(p, result_row(p, node, "ssh", found->reached ? &none : &found->read_error));
+	add_row(p, result_row(p, node, "ssh", found->reached ? &ERR_INIT : &found->read_error));
 	if (found->no_member)
 		return;
 	if (found->ca_fingerprint)
@@ -219,26 +218,22 @@ int preflight_end(const struct preflight *p, struct err *err)
 	return -1;
 }
 
-static struct tree *row_tree(const struct preflight *p, const struct preflight_row *row)
-{
-	struct tree *one = tree_map(p->arena);
-
-	if (row->node)
-		tree_set_string(p->arena, one, "node", row->node);
-	tree_set_string(p->arena, one, "check", row->check);
-	tree_set_string(p->arena, one, "result", result_names[row->result]);
-	if (row->message)
-		tree_set_string(p->arena, one, "message", row->message);
-	if (row->hint)
-		tree_set_string(p->arena, one, "hint", row->hint);
-	return one;
-}
-
 struct tree *preflight_document(const struct preflight *p)
 {
 	struct tree *list = tree_list(p->arena);
 
-	for (size_t i = 0; i < p->count; i++)
-		tree_add(list, row_tree(p, &p->rows[i]));
+	for (const struct preflight_row *row = p->rows; row < p->rows + p->count; row++) {
+		struct tree *one = tree_map(p->arena);
+
+		if (row->node)
+			tree_set_string(p->arena, one, "node", row->node);
+		tree_set_string(p->arena, one, "check", row->check);
+		tree_set_string(p->arena, one, "result", result_names[row->result]);
+		if (row->message)
+			tree_set_string(p->arena, one, "message", row->message);
+		if (row->hint)
+			tree_set_string(p->arena, one, "hint", row->hint);
+		tree_add(list, one);
+	}
 	return list;
 }

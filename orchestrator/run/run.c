@@ -66,11 +66,11 @@ void run_token_new(struct play_ctx *ctx)
 
 void run_name_new(struct play_ctx *ctx)
 {
-	char when[21];
+	const char *when = TIME_TEXT(now_unix());
 
 	run_token_new(ctx);
 	run_holder_new(ctx);
-	time_text(now_unix(), when);
+
 	/* 2026-11-21T10:41:07Z -> 20261121t104107-7f3a */
 	snprintf(ctx->run, sizeof(ctx->run), "%.4s%.2s%.2st%.2s%.2s%.2s-%.4s", when, when + 5,
 		 when + 8, when + 11, when + 14, when + 17, ctx->token + strlen(ctx->token) - 4);

@@ -22,7 +22,6 @@ enum { CHUNK = 256 * 1024 };
 
 static int check_disk(struct scratch *s, uint64_t bytes, uint64_t deadline, struct err *err)
 {
-	char has[16], needs[16];
 	uint64_t room;
 	bool in_memory;
 
@@ -31,9 +30,8 @@ static int check_disk(struct scratch *s, uint64_t bytes, uint64_t deadline, stru
 		return -1;
 	if (room >= bytes)
 		return 0;
-	size_text(room, has);
-	size_text(bytes, needs);
-	err_set(err, ERR_FILE, "%s has %s free, but %s are needed", s->local, has, needs);
+	err_set(err, ERR_FILE, "%s has %s free, but %s are needed", s->local, SIZE_TEXT(room),
+		SIZE_TEXT(bytes));
 	err_hint(err, "set TMPDIR to a directory with more space");
 	return err_because(err, CAUSE_NO_SPACE);
 }

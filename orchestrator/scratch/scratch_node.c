@@ -53,7 +53,6 @@ static void add_args(struct args *args, const char *const more[])
 {
 	for (; *more && args->count + 1 < sizeof(args->list) / sizeof(args->list[0]); more++)
 		args->list[args->count++] = *more;
-	args->list[args->count] = NULL;
 }
 
 /* Ends the command line with the program, under its limit and at the lowest priority. */
@@ -174,16 +173,15 @@ static int stop(struct scratch *s, const struct scratch_program *program, uint64
 {
 	scoped(mem) char *unit = unit_name(s, program);
 	unsigned long pid;
-	int ignored;
 
 	/* this fails without a unit or without systemd: the loop below covers those cases */
-	if (node_try(s->node, argv("systemctl", "stop", unit), deadline, NULL, &ignored, err))
+	if (node_try(s->node, argv("systemctl", "stop", unit), deadline, NULL, NULL, err))
 		return -1;
 	while (!find_process(s, program, deadline, &pid, err)) {
 		scoped(mem) char *number = mem_printf("%lu", pid);
 		if (!pid)
 			return 0;
-		if (node_try(s->node, argv("kill", "-KILL", number), deadline, NULL, &ignored, err))
+		if (node_try(s->node, argv("kill", "-KILL", number), deadline, NULL, NULL, err))
 			return -1;
 		if (now_ms() >= deadline)
 			return err_set(err, ERR_TIMEOUT,

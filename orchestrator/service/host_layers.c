@@ -98,12 +98,6 @@ static struct fault judge_pod(const struct line *l)
 	return (struct fault){ .problem = NULL };
 }
 
-static void keep_first(struct fault *kept, struct fault found)
-{
-	if (!kept->problem)
-		*kept = found;
-}
-
 static void take_line(const char *topic, const struct line *l, uint64_t now,
 		      struct host_layers *out)
 {
@@ -119,8 +113,8 @@ static void take_line(const char *topic, const struct line *l, uint64_t now,
 	uint64_t time;
 
 	for (size_t i = 0; i < sizeof(topics) / sizeof(topics[0]); i++)
-		if (text_same(topic, topics[i].topic))
-			keep_first(&out->faults[topics[i].layer], topics[i].judge(l));
+		if (text_same(topic, topics[i].topic) && !out->faults[topics[i].layer].problem)
+			out->faults[topics[i].layer] = topics[i].judge(l);
 	if (text_same(topic, "clock") && !parse_uint(l->subject, INT64_MAX, &time)) {
 		out->clock_ahead = (int64_t)time - (int64_t)now;
 		out->faults[LAYER_CLOCK] = judge_clock(l, out->clock_ahead);

@@ -58,25 +58,24 @@ static bool have_ended(const char *const pods[], const unsigned signs[], uint64_
 	return true;
 }
 
-static int wait_ended(struct node *node, const struct service_memory *self,
-		      const char *const pods[], uint64_t wait_ms, uint64_t deadline, bool *ended,
-		      struct err *err)
+static int wait_ended(const struct service *s, const char *const pods[], uint64_t wait_ms,
+		      uint64_t deadline, bool *ended, struct err *err)
 {
 	const uint64_t limit = deadline_sooner(deadline, wait_ms);
-	uint64_t sure_at = self->stopped_at + SURE_MS;
+	uint64_t sure_at = s->memory->stopped_at + SURE_MS;
 
 	/* the cgroups of forgotten pods stay until kubelet reaches the API */
-	*ended = self->kubelet_forgot_pods;
-	if (self->kubelet_restarted)
+	*ended = s->memory->kubelet_forgot_pods;
+	if (s->memory->kubelet_restarted)
 		return 0;
 	for (;;) {
 		unsigned signs[PODS_MAX];
-		if (look_for_pods(node, pods, deadline, signs, err))
+		if (look_for_pods(s->node, pods, deadline, signs, err))
 			return -1;
 		*ended = have_ended(pods, signs, &sure_at);
 		if (*ended || now_ms() >= limit)
 			return 0;
-		if (probe_pause(node, POLL_MS, err))
+		if (probe_pause(s->node, POLL_MS, err))
 			return -1;
 	}
 }
@@ -86,46 +85,45 @@ int kubelet_wait_ended(const struct service *s, const char *const pods[], uint64
 {
 	bool ended;
 
-	return wait_ended(s->node, s->memory, pods, ENDED_MS, deadline, &ended, err);
+	return wait_ended(s, pods, ENDED_MS, deadline, &ended, err);
 }
 
 /* A failed restart is no error: the manifests must go back in any case. */
-static int restart_kubelet(struct node *node, struct service_memory *self, uint64_t deadline,
-			   struct err *err)
+static int restart_kubelet(const struct service *s, uint64_t deadline, struct err *err)
 {
 	int status;
 
-	if (node_try(node, argv("systemctl", "restart", "kubelet"), deadline, NULL, &status, err))
+	if (node_try(s->node, argv("systemctl", "restart", "kubelet"), deadline, NULL, &status,
+		     err))
 		return -1;
 	log_at(status ? 0 : 1,
-	       "%s: kubelet ignores its manifests; systemctl restart kubelet: exit %d", node->name,
-	       status);
-	self->kubelet_restarted = self->kubelet_forgot_pods = status == 0;
+	       "%s: kubelet ignores its manifests; systemctl restart kubelet: exit %d",
+	       s->node->name, status);
+	s->memory->kubelet_restarted = s->memory->kubelet_forgot_pods = status == 0;
 	return 0;
 }
 
 int kubelet_release_pods(const struct service *s, const char *const pods[], uint64_t deadline,
 			 struct err *err)
 {
-	struct service_memory *self = s->memory;
-	struct node *node = s->node;
 	const uint64_t stuck_ms = s->cluster_down ? STUCK_DOWN_MS : STUCK_MS;
-	const uint64_t wait_ms =
-		self->stopped_at ? (uint64_t)ms_until(self->stopped_at + stuck_ms) : stuck_ms;
+	const uint64_t wait_ms = s->memory->stopped_at
+					 ? (uint64_t)ms_until(s->memory->stopped_at + stuck_ms)
+					 : stuck_ms;
 	bool ended;
 
-	if (wait_ended(node, self, pods, wait_ms, deadline, &ended, err))
+	if (wait_ended(s, pods, wait_ms, deadline, &ended, err))
 		return -1;
-	return ended ? 0 : restart_kubelet(node, self, deadline, err);
+	return ended ? 0 : restart_kubelet(s, deadline, err);
 }
 
 /* Waits until kubelet is starting all pods, or until limit.  started[i] is for pods[i]. */
-static int wait_begun(struct node *node, const char *const pods[], uint64_t limit,
+static int wait_begun(const struct service *s, const char *const pods[], uint64_t limit,
 		      uint64_t deadline, bool started[PODS_MAX], bool *all, struct err *err)
 {
 	for (;;) {
 		unsigned signs[PODS_MAX];
-		if (look_for_pods(node, pods, deadline, signs, err))
+		if (look_for_pods(s->node, pods, deadline, signs, err))
 			return -1;
 		*all = true;
 		for (size_t i = 0; pods[i]; i++) {
@@ -134,7 +132,7 @@ static int wait_begun(struct node *node, const char *const pods[], uint64_t limi
 		}
 		if (*all || now_ms() >= limit)
 			return 0;
-		if (probe_pause(node, POLL_MS, err))
+		if (probe_pause(s->node, POLL_MS, err))
 			return -1;
 	}
 }
@@ -142,29 +140,26 @@ static int wait_begun(struct node *node, const char *const pods[], uint64_t limi
 int kubelet_wait_started(const struct service *s, const char *const pods[], uint64_t deadline,
 			 struct err *err)
 {
-	struct service_memory *self = s->memory;
-	struct node *node = s->node;
-
 	/* it has not reached the API, so a rewritten manifest would block the pod again */
-	if (self->kubelet_restarted)
+	if (s->memory->kubelet_restarted)
 		return 0;
 	for (unsigned attempt = 1;; attempt++) {
 		bool started[PODS_MAX], all;
-		if (wait_begun(node, pods, deadline_sooner(deadline, attempt * STARTED_MS),
-			       deadline, started, &all, err))
+		if (wait_begun(s, pods, deadline_sooner(deadline, attempt * STARTED_MS), deadline,
+			       started, &all, err))
 			return -1;
 		if (all || now_ms() >= deadline)
 			return 0;
 		if (attempt == ATTEMPTS)
-			return restart_kubelet(node, self, deadline, err);
+			return restart_kubelet(s, deadline, err);
 		/* An undo keeps the original.  Before a resume, the node may have rebooted. */
-		if (s->undoing || !self->parked)
+		if (s->undoing || !s->memory->parked)
 			continue;
 		for (size_t i = 0; pods[i]; i++) {
 			if (started[i])
 				continue;
 			log_at(2, "%s: kubelet has not started %s: rewriting its manifest",
-			       node->name, pods[i]);
+			       s->node->name, pods[i]);
 			if (renew_manifest(s, pods[i], attempt, deadline, err))
 				return -1;
 		}

@@ -130,11 +130,10 @@ int manifests_changed(struct node *node, const char *run, uint64_t deadline,
 	for (size_t i = 0; i < 2; i++) {
 		scoped(mem) char *old = path_of_run(run, "originals", pods[i]);
 		scoped(mem) char *live = path_manifest(pods[i]);
-		const char *const paths[] = { old, live };
 		scoped(buf) struct buf before = BUF_INIT(MANIFEST_MAX),
 				       now = BUF_INIT(MANIFEST_MAX);
 		bool there[2];
-		if (probe_exist(node, paths, 2, deadline, there, err))
+		if (probe_exist(node, argv(old, live), 2, deadline, there, err))
 			return -1;
 		if (!there[0] || !there[1])
 			continue;

@@ -117,18 +117,16 @@ static int write_copy(const struct service *s, const char *pod, const struct buf
 int pick_manifest(const struct service *s, const char *pod, bool parked, uint64_t deadline,
 		  char **path, struct err *err)
 {
+	scoped(mem) char *before = s->earlier_run ? path_of_run(s->earlier_run, "originals", pod)
+						  : path_of_run(s->run, INCOMING, pod);
 	bool kept = false;
 
-	if (s->new_files || (s->earlier_run && !s->optional)) {
-		scoped(mem) char *before = s->earlier_run
-						   ? path_of_run(s->earlier_run, "originals", pod)
-						   : path_of_run(s->run, INCOMING, pod);
-		if (node_exists(s->node, before, deadline, &kept, err))
-			return -1;
-		if (kept)
-			*path = mem_strdup(before);
-	}
-	if (!kept)
+	if ((s->new_files || (s->earlier_run && !s->optional)) &&
+	    node_exists(s->node, before, deadline, &kept, err))
+		return -1;
+	if (kept)
+		*path = mem_strdup(before);
+	else
 		*path = parked ? path_of_run(s->run, "parked", pod) : path_manifest(pod);
 	return 0;
 }
@@ -201,13 +199,10 @@ int unpark_manifests(const struct service *s, struct manifest_place at[PODS_MAX]
 		keeps |= !s->undoing && (at[i].parked || at[i].started);
 		if (!at[i].parked)
 			continue;
-		if (s->undoing) { /* the original replaces whatever is there */
-			file_command_add_take(&put_back,
-					      path_of_run(s->run, "parked", s->programs[i]));
-			continue;
-		}
-		file_command_add_take(&keep, path_of_run(s->run, "parked", s->programs[i]));
-		if (at[i].copy_ready)
+		/* in an undo the original replaces whatever is there */
+		file_command_add_take(s->undoing ? &put_back : &keep,
+				      path_of_run(s->run, "parked", s->programs[i]));
+		if (!s->undoing && at[i].copy_ready)
 			file_command_add_take(&put_back,
 					      path_of_run(s->run, ANNOTATED, s->programs[i]));
 	}

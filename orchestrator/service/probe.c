@@ -265,14 +265,12 @@ int probe_db_held(struct node *node, const struct member *member, uint64_t deadl
 {
 	scoped(mem) char *db = mem_printf("%s/member/snap/db", member->data_dir);
 	bool found;
-	int status;
+	int status = 0;
 
-	if (node_exists(node, db, deadline, &found, err))
-		return -1;
 	*held = false;
-	if (!found)
-		return 0;
-	if (node_try(node, argv("flock", "-n", db, "true"), deadline, NULL, &status, err))
+	if (node_exists(node, db, deadline, &found, err) ||
+	    (found &&
+	     node_try(node, argv("flock", "-n", db, "true"), deadline, NULL, &status, err)))
 		return -1;
 	if (status > 1)
 		return err_set(err, ERR_REMOTE, "flock: exit %d", status);
@@ -293,7 +291,6 @@ int probe_exist(struct node *node, const char *const paths[], size_t count, uint
 		args[4 + i] = paths[i];
 		there[i] = false;
 	}
-	args[4 + count] = NULL;
 	if (node_run(node, args, deadline, &out, err))
 		return -1;
 	for (const char *at = buf_str(&out); *at; at += strcspn(at, "\n") + 1) {

@@ -95,12 +95,11 @@ static int check_path(struct walk *w, const char *path, enum dir_role role, stru
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(buf) struct buf out = BUF_INIT(64 * 1024);
 	size_t count = 0;
-	int status;
 
 	for (const char *at = path; (at = strchr(at + 1, '/')) && count + 1 < PROBE_PATHS_MAX;)
 		args[4 + count++] = arena_strndup(arena, path, (size_t)(at - path));
 	args[4 + count] = path;
-	if (node_try(w->node, args, w->deadline, &out, &status, err))
+	if (node_try(w->node, args, w->deadline, &out, NULL, err))
 		return -1;
 	for (char *rest = out.data; rest && *rest;) {
 		const char *line = strsep(&rest, "\n"), *bar = strchr(line, '|');

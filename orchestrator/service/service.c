@@ -2,6 +2,8 @@
 
 #include "base/clock.h"
 
+#include <stdio.h>
+
 enum { POLL_MS = 50 };
 
 const char *const api_pods[] = { "kube-apiserver", "kube-controller-manager", "kube-scheduler",
@@ -55,6 +57,12 @@ char *service_path(const char *run, const char *name)
 	return mem_printf(RUNS "/%s%s%s", run, name ? "/" : "", name ? name : "");
 }
 
+char *service_path_text(const char *run, const char *name, char out[256])
+{
+	snprintf(out, 256, RUNS "/%s%s%s", run, name ? "/" : "", name ? name : "");
+	return out;
+}
+
 int service_find(const struct service *s, uint64_t deadline, struct pids *out, struct err *err)
 {
 	return s->member ? probe_etcd(s->node, s->member, deadline, out, err)
@@ -65,14 +73,12 @@ static int kill_processes(struct node *node, const struct pids *pids, uint64_t d
 			  struct err *err)
 {
 	const char *args[PIDS_MAX + 3] = { "kill", "-KILL" };
-	int status;
 
 	if (!pids->count)
 		return 0;
 	for (size_t i = 0; i < pids->count; i++)
 		args[2 + i] = pids->list[i];
-	args[2 + pids->count] = NULL;
-	return node_try(node, args, deadline, NULL, &status, err); /* 1: it has just ended */
+	return node_try(node, args, deadline, NULL, NULL, err); /* 1: it has just ended */
 }
 
 int service_kill_once(const struct service *s, uint64_t deadline, struct err *err)

@@ -117,6 +117,9 @@ extern const struct service_driver static_pod_driver, systemd_driver;
 
 /* RUNS/RUN/name, as a new string; name NULL: the directory. */
 char *service_path(const char *run, const char *name);
+/* The same for a name that is in our code, and so is short.  It lives until the block ends. */
+#define RUN_PATH(run, name) service_path_text(run, name, (char[256]){ "" })
+char *service_path_text(const char *run, const char *name, char out[256]);
 
 /* Its processes.  Other pods and units may run programs of the same names: theirs are left out. */
 int service_find(const struct service *service, uint64_t deadline, struct pids *out,

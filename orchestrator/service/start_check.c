@@ -182,16 +182,13 @@ static int check_files(const struct start *s, struct err *err)
 static int evaluate_certificate(const struct start *s, const char *path, bool is_ca,
 				const struct validity *valid, uint64_t now, struct err *err)
 {
-	char when[21];
-
-	time_text(now < valid->from ? valid->from : valid->until, when);
 	if (now < valid->from) {
-		err_set(err, ERR_UNSAFE, "%s is not valid before %s", path, when);
+		err_set(err, ERR_UNSAFE, "%s is not valid before %s", path, TIME_TEXT(valid->from));
 		return err_hint(err, "check that node's clock: timedatectl");
 	}
 	if (now <= valid->until)
 		return 0;
-	err_set(err, ERR_UNSAFE, "%s has expired on %s", path, when);
+	err_set(err, ERR_UNSAFE, "%s has expired on %s", path, TIME_TEXT(valid->until));
 	if (s->service->member && !s->service->member->image)
 		return err_hint(
 			err, "renew it with the tool that has installed etcd; then restart etcd");

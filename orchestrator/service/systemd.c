@@ -55,14 +55,6 @@ static int put_drop_in(const struct service *s, const char *path, const struct b
 	return reload(s, deadline, err);
 }
 
-static int has_file(const struct service *s, const char *name, uint64_t deadline, bool *there,
-		    struct err *err)
-{
-	scoped(mem) char *path = service_path(s->run, name);
-
-	return node_exists(s->node, path, deadline, there, err);
-}
-
 static int make_file(const struct service *s, const char *name, uint64_t deadline, struct err *err)
 {
 	scoped(mem) char *path = service_path(s->run, name);
@@ -81,7 +73,7 @@ static int check_unit(const struct service *s, uint64_t deadline, struct err *er
 	bool ours;
 
 	if (unit_read(s->node, s->member->unit, arena, deadline, &unit, err) ||
-	    has_file(s, GUARDED, deadline, &ours, err)) {
+	    node_exists(s->node, RUN_PATH(s->run, GUARDED), deadline, &ours, err)) {
 		err->code = err->code == ERR_CONFIG ? ERR_UNSAFE : err->code;
 		return -1;
 	}
@@ -109,14 +101,13 @@ static int read_settings(const struct service *s, struct arena *arena, uint64_t 
 static int note_if_down(const struct service *s, uint64_t deadline, struct err *err)
 {
 	scoped(buf) struct buf state = BUF_INIT(256);
-	scoped(mem) char *path = service_path(s->run, WAS_DOWN);
 
 	if (node_try(s->node, argv("systemctl", "is-active", "--", s->member->unit), deadline,
 		     &state, NULL, err))
 		return -1;
 	if (!strcmp(buf_str(&state), "inactive\n") || !strcmp(buf_str(&state), "failed\n"))
 		return make_file(s, WAS_DOWN, deadline, err);
-	return node_run(s->node, argv("rm", "-f", path), deadline, NULL, err);
+	return node_run(s->node, argv("rm", "-f", RUN_PATH(s->run, WAS_DOWN)), deadline, NULL, err);
 }
 
 static int prepare(const struct service *s, uint64_t deadline, struct err *err)
@@ -127,7 +118,7 @@ static int prepare(const struct service *s, uint64_t deadline, struct err *err)
 					    s->run, s->run);
 	bool guarded, has_dir;
 
-	if (has_file(s, GUARDED, deadline, &guarded, err) ||
+	if (node_exists(s->node, RUN_PATH(s->run, GUARDED), deadline, &guarded, err) ||
 	    (!guarded &&
 	     (note_if_down(s, deadline, err) || make_file(s, GUARDED, deadline, err))) ||
 	    node_exists(s->node, directory, deadline, &has_dir, err) ||
@@ -155,7 +146,7 @@ static int stop(const struct service *s, uint64_t deadline, struct err *err)
 
 static int is_held(const struct service *s, uint64_t deadline, bool *held, struct err *err)
 {
-	return has_file(s, HELD, deadline, held, err);
+	return node_exists(s->node, RUN_PATH(s->run, HELD), deadline, held, err);
 }
 
 /*
@@ -163,13 +154,13 @@ static int is_held(const struct service *s, uint64_t deadline, bool *held, struc
  */
 static int start(const struct service *s, uint64_t deadline, struct err *err)
 {
-	scoped(mem) char *held = service_path(s->run, HELD),
-			 *parked = service_path(s->run, "parked");
+	const char *held = RUN_PATH(s->run, HELD), *parked = RUN_PATH(s->run, "parked");
 	const char *unit = s->member->unit;
 	bool guarded = true, was_down = false;
 
-	if (s->undoing && (has_file(s, GUARDED, deadline, &guarded, err) ||
-			   has_file(s, WAS_DOWN, deadline, &was_down, err)))
+	if (s->undoing &&
+	    (node_exists(s->node, RUN_PATH(s->run, GUARDED), deadline, &guarded, err) ||
+	     node_exists(s->node, RUN_PATH(s->run, WAS_DOWN), deadline, &was_down, err)))
 		return -1;
 	if (!guarded) /* this run has not stopped it */
 		return 0;
@@ -220,18 +211,6 @@ static int hold_removed(const struct service *s, uint64_t deadline, struct err *
 	return put_drop_in(s, path, &text, 0644, deadline, err);
 }
 
-/* Removes the drop-in of hold_removed(), if the member has data again. */
-static int release_removed(const struct service *s, uint64_t deadline, struct err *err)
-{
-	scoped(mem) char *data = mem_printf("%s/member", s->member->data_dir);
-	scoped(mem) char *path = removed_drop_in(s);
-	bool has_data;
-
-	if (node_exists(s->node, data, deadline, &has_data, err))
-		return -1;
-	return has_data ? node_run(s->node, argv("rm", "-f", path), deadline, NULL, err) : 0;
-}
-
 /* The last flag counts, and etcd refuses one whose variable is set, too. */
 static int join(const struct service *s, const char *members, uint64_t deadline, struct err *err)
 {
@@ -279,7 +258,9 @@ static int finish(const struct service *s, uint64_t deadline, struct err *err)
 	scoped(mem) char *joins_draft =
 		mem_printf("%s/.%s.new", directory, strrchr(joins, '/') + 1);
 	scoped(mem) char *mark = service_path(s->run, GUARDED);
-	bool guarded;
+	scoped(mem) char *data = mem_printf("%s/member", s->member->data_dir);
+	scoped(mem) char *removed = removed_drop_in(s);
+	bool guarded, has_data;
 
 	if (node_exists(s->node, mark, deadline, &guarded, err))
 		return -1;
@@ -287,7 +268,9 @@ static int finish(const struct service *s, uint64_t deadline, struct err *err)
 		return 0;
 	if (node_run(s->node, argv("rm", "-f", path, draft, joins, joins_draft), deadline, NULL,
 		     err) ||
-	    release_removed(s, deadline, err) ||
+	    /* the drop-in of hold_removed() goes, too, if the member has data again */
+	    node_exists(s->node, data, deadline, &has_data, err) ||
+	    (has_data && node_run(s->node, argv("rm", "-f", removed), deadline, NULL, err)) ||
 	    node_try(s->node, argv("rmdir", directory), deadline, NULL, NULL, err) ||
 	    reload(s, deadline, err))
 		return -1;
@@ -301,11 +284,10 @@ static int read_end(const struct service *s, const char *since, uint64_t deadlin
 	/*
 	 * the start has changed this directory: the run's own kill, and all before it, do not count
 	 */
-	scoped(mem) char *started = since ? service_path(s->run, "parked") : NULL;
+	const char *started = since ? RUN_PATH(s->run, "parked") : "";
 	char *line;
 
-	if (node_run(s->node, argv(SH(unit_log), s->member->unit, since ? started : ""), deadline,
-		     &text, err))
+	if (node_run(s->node, argv(SH(unit_log), s->member->unit, started), deadline, &text, err))
 		return -1;
 	const unsigned long ends = strtoul(buf_str(&text), &line, 10);
 	if (ends)

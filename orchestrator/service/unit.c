@@ -151,8 +151,7 @@ static void add_words(struct settings *s, const char *line, bool expand)
 			done = arena_printf(s->arena, "%s%s%s", done, word, value ? value : "");
 		}
 		if (*done || *word)
-			tree_add(s->words, tree_new_string(s->arena, arena_printf(s->arena, "%s%s",
-										  done, word)));
+			tree_addf(s->arena, s->words, "%s%s", done, word);
 	}
 }
 
@@ -225,7 +224,6 @@ static int read_config_file(const struct reading *r, struct err *err)
 {
 	scoped(buf) struct buf text = BUF_SECRET(TEXT_MAX);
 	struct settings *s = &r->unit->settings;
-	struct err unquoted = ERR_INIT;
 	const char *path;
 	int status;
 
@@ -237,7 +235,7 @@ static int read_config_file(const struct reading *r, struct err *err)
 	add_file(r, path);
 	s->source = path;
 	s->config =
-		status ? NULL : yaml_parse(r->arena, buf_str(&text), text.len, TEXT_MAX, &unquoted);
+		status ? NULL : yaml_parse(r->arena, buf_str(&text), text.len, TEXT_MAX, NO_ERR);
 	if (s->config)
 		return 0;
 	err_set(err, ERR_CONFIG, "%s: its --config-file %s %s", r->unit->name, path,
@@ -347,8 +345,7 @@ int unit_check_unchanged(struct node *node, struct unit *unit, uint64_t deadline
 	if (read_process(&r, &now, err))
 		return -1;
 	/* with a file, etcd ignores all others */
-	for (size_t i = 0; i < (unit->settings.config ? 1 : sizeof(flags) / sizeof(flags[0]));
-	     i++) {
+	for (size_t i = 0; i < (unit->settings.config ? 1 : LENGTH(flags)); i++) {
 		const bool is_path = text_ends(flags[i], "-dir") || text_ends(flags[i], "-file");
 		const char *(*get)(const struct settings *, const char *) =
 			is_path ? settings_try_path : settings_get;

@@ -39,12 +39,6 @@ struct scratch_program drill_program(const struct play_ctx *ctx, bool server)
 	};
 }
 
-/* Today's etcd and etcdutl are 40 MiB together, and kube-apiserver up to 130. */
-uint64_t drill_program_space(bool api)
-{
-	return (api ? 64 + 192 : 64) * MIB;
-}
-
 /* The host of "https://10.0.0.1:2380,..." as it stands in a URL: "10.0.0.1", "[::1]", "cp-1". */
 static const char *host_of(struct arena *arena, const char *url, bool *is_address)
 {
@@ -111,15 +105,13 @@ int drill_cluster(struct cluster *cluster, const struct play_drill *drill, struc
 struct kube *drill_api_client(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			      struct err *err)
 {
-	scoped(mem) char *directory = path_run(ctx, DRILL_API_DIR);
-	scoped(mem) char *ca = mem_printf("%s/" APISERVER_CA, directory);
-	scoped(mem) char *cert = mem_printf("%s/" APISERVER_CERT, directory);
-	scoped(mem) char *key = mem_printf("%s/" APISERVER_KEY, directory);
-	const struct apiserver own = { .advertise_address = "127.0.0.1",
-				       .port = ctx->drill->port + DRILL_API,
-				       .ca_file = ca,
-				       .client_cert = cert,
-				       .client_key = key };
+	const struct apiserver own = {
+		.advertise_address = "127.0.0.1",
+		.port = ctx->drill->port + DRILL_API,
+		.ca_file = RUN_PATH(ctx->run, DRILL_API_DIR "/" APISERVER_CA),
+		.client_cert = RUN_PATH(ctx->run, DRILL_API_DIR "/" APISERVER_CERT),
+		.client_key = RUN_PATH(ctx->run, DRILL_API_DIR "/" APISERVER_KEY)
+	};
 
 	return kube_through_node(node, &own, NULL, deadline, err);
 }

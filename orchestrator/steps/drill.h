@@ -81,9 +81,6 @@ struct scratch_program drill_program(const struct play_ctx *ctx, bool server);
  */
 const struct step_type *drill_local_step(const struct step_type *type);
 
-/* The disk space for copies of programs and their logs in the run's directory, in bytes. */
-uint64_t drill_program_space(bool api);
-
 /* Inside the run's directory; holds the API server's certificate, key and policy. */
 #define DRILL_API_DIR "api"
 

@@ -21,11 +21,6 @@ enum { HELP_MAX = 64 * 1024 };
 	"no tool to restore with: neither etcd's image or directory nor the node's PATH has one " \
 	"that works"
 
-char *restore_tool_path(const struct play_ctx *ctx, const struct play_node *self)
-{
-	return path_run(ctx, self->tool_is_etcdutl ? "tool/etcdutl" : "tool/etcdctl");
-}
-
 static int ask_tool(struct node *node, const char *path, uint64_t deadline, struct buf *help,
 		    bool *can_restore, struct err *err)
 {
@@ -43,14 +38,13 @@ static int try_tool(struct node *node, const struct play_ctx *ctx, bool etcdutl,
 		    bool *works, struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
-	scoped(mem) char *path = path_run(ctx, etcdutl ? "tool/etcdutl" : "tool/etcdctl");
+	const char *path = TOOL_PATH(ctx, etcdutl);
 	scoped(buf) struct buf help = BUF_INIT(HELP_MAX);
 	bool found;
 
 	*works = false;
-	if (node_exists(node, path, deadline, &found, err))
-		return -1;
-	if (found && ask_tool(node, path, deadline, &help, works, err))
+	if (node_exists(node, path, deadline, &found, err) ||
+	    (found && ask_tool(node, path, deadline, &help, works, err)))
 		return -1;
 	if (!*works)
 		return 0;
@@ -65,9 +59,8 @@ static int try_tools(struct node *node, const struct play_ctx *ctx, const char *
 {
 	struct play_node *self = play_node(ctx, node);
 
-	if (try_tool(node, ctx, true, deadline, works, err))
-		return -1;
-	if (!*works && try_tool(node, ctx, false, deadline, works, err))
+	if (try_tool(node, ctx, true, deadline, works, err) ||
+	    (!*works && try_tool(node, ctx, false, deadline, works, err)))
 		return -1;
 	if (*works) {
 		snprintf(self->tool_source, sizeof(self->tool_source), "%s", source);
@@ -77,9 +70,8 @@ static int try_tools(struct node *node, const struct play_ctx *ctx, const char *
 		return 0;
 	}
 	/* the next source must not find a broken tool in its place */
-	scoped(mem) char *etcdutl = path_run(ctx, "tool/etcdutl");
-	scoped(mem) char *etcdctl = path_run(ctx, "tool/etcdctl");
-	return node_run(node, argv("rm", "-f", etcdutl, etcdctl), deadline, NULL, err);
+	return node_run(node, argv("rm", "-f", TOOL_PATH(ctx, true), TOOL_PATH(ctx, false)),
+			deadline, NULL, err);
 }
 
 /* Appends the paths of what may be tools, a line each.  root NULL: on the PATH. */
@@ -107,8 +99,7 @@ static int from_root(struct node *node, const struct play_ctx *ctx, const char *
 	if (list_tools(node, root, deadline, &list, err))
 		return -1;
 	for (char *rest = list.data, *tool; !*works && (tool = next_tool(&rest));) {
-		scoped(mem) char *to =
-			path_run(ctx, text_ends(tool, "etcdutl") ? "tool/etcdutl" : "tool/etcdctl");
+		const char *to = TOOL_PATH(ctx, text_ends(tool, "etcdutl"));
 		if (node_run(node, argv("install", "-m", "0700", tool, to), deadline, NULL, err) ||
 		    try_tools(node, ctx, source, deadline, works, err))
 			return -1;
@@ -127,13 +118,13 @@ int restore_tool_return(struct node *node, const struct play_ctx *ctx, uint64_t 
 static int from_user(struct node *node, const struct play_ctx *ctx, uint64_t deadline, bool *works,
 		     struct err *err)
 {
-	scoped(mem) char *path = path_run(ctx, "tool/etcdutl");
 	scoped(fd) int fd = open(ctx->etcdutl, O_RDONLY | O_CLOEXEC);
 	struct stat st;
 
 	if (fd < 0 || fstat(fd, &st))
 		return err_errno(err, ERR_FILE, "%s", ctx->etcdutl);
-	if (upload_file(node, fd, (uint64_t)st.st_size, path, 0700, deadline, err) ||
+	if (upload_file(node, fd, (uint64_t)st.st_size, TOOL_PATH(ctx, true), 0700, deadline,
+			err) ||
 	    try_tools(node, ctx, ctx->etcdutl, deadline, works, err))
 		return -1;
 	if (*works)
@@ -201,7 +192,5 @@ int restore_tool_fetch(struct node *node, const struct play_ctx *ctx, uint64_t d
 		return 0;
 	err_set(err, ERR_REMOTE, NO_TOOL);
 	return err_hint(err, "pass --etcdutl FILE; it must match etcd's minor version (here %s)",
-			play_node(ctx, node)->member->version
-				? play_node(ctx, node)->member->version
-				: "unknown");
+			etcd.member->version ? etcd.member->version : "unknown");
 }

@@ -15,19 +15,16 @@
  * finds the tool as the real night will.  Sets tool_is_etcdutl, tool_can_bump and tool_source.  -1
  * (REMOTE): no tool works, or kubelet does not start the pod.
  */
-int restore_tool_fetch(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		       struct err *err);
+step_fn restore_tool_fetch;
 
 /*
  * Checks, without changing anything, that restore_tool_fetch will find a tool.  While etcd is down,
  * its image is assumed to have one.  -1: REMOTE (no tool), FILE (unreadable --etcdutl).
  */
-int restore_tool_check(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		       struct err *err);
+step_fn restore_tool_check;
 
 /* Gives back what the driver has lent, if restore_tool_fetch has failed or was cut off. */
-int restore_tool_return(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			struct err *err);
+step_fn restore_tool_return;
 
-/* The tool's path on the node; a new string. */
-char *restore_tool_path(const struct play_ctx *ctx, const struct play_node *self);
+/* The tool's path on the node, as RUN_PATH. */
+#define TOOL_PATH(ctx, etcdutl) RUN_PATH((ctx)->run, (etcdutl) ? "tool/etcdutl" : "tool/etcdctl")

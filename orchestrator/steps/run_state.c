@@ -22,15 +22,9 @@ const char *phase_text(enum run_phase phase)
 
 bool is_run_name(const char *name)
 {
-	size_t len = strlen(name);
+	const size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-");
 
-	if (!len || len >= RUN_ID_SIZE)
-		return false;
-	for (size_t i = 0; i < len; i++)
-		if (!isdigit((unsigned char)name[i]) && !islower((unsigned char)name[i]) &&
-		    (name[i] != '-' || i == 0))
-			return false;
-	return true;
+	return len && len < RUN_ID_SIZE && !name[len] && *name != '-';
 }
 
 enum field_kind { FIELD_TEXT, FIELD_NUMBER, FIELD_NUMBER_32, FIELD_ID, FIELD_BOOL, FIELD_TREE };
@@ -39,9 +33,6 @@ enum field_kind { FIELD_TEXT, FIELD_NUMBER, FIELD_NUMBER_32, FIELD_ID, FIELD_BOO
 	{                                                          \
 		key, FIELD_##kind, offsetof(struct play_ctx, name) \
 	}
-#define EACH_FIELD(f)                                                                           \
-	for (const struct field *(f) = fields; (f) < fields + sizeof(fields) / sizeof(*fields); \
-	     (f)++)
 
 /* The record of a run: the fields of struct play_ctx that outlive its process. */
 static const struct field {
@@ -84,7 +75,7 @@ static const struct field {
 static void write_record(const struct play_ctx *ctx, struct arena *arena, struct tree *out)
 {
 	tree_set_string(arena, out, "initialClusterToken", ctx->token);
-	EACH_FIELD(f) {
+	for (const struct field *f = fields; f < fields + LENGTH(fields); f++) {
 		const void *value = (const char *)ctx + f->offset;
 		if (f->kind == FIELD_TEXT)
 			tree_set_string(arena, out, f->key, *(const char *const *)value);
@@ -106,7 +97,7 @@ static void read_record(const struct tree *state, struct play_ctx *out)
 	const char *token = tree_string(state, "initialClusterToken");
 
 	snprintf(out->token, TOKEN_SIZE, "%s", token ? token : "");
-	EACH_FIELD(f) {
+	for (const struct field *f = fields; f < fields + LENGTH(fields); f++) {
 		void *value = (char *)out + f->offset;
 		const char *text = tree_string(state, f->key);
 		if (f->kind == FIELD_TEXT)
@@ -125,22 +116,13 @@ static void read_record(const struct tree *state, struct play_ctx *out)
 	out->snapshot_hash.plain.revision = out->snapshot_revision;
 }
 
-/* Each host notes those of all, for the process may die before every host has its record. */
-static struct tree *list_joined_later(const struct play_ctx *ctx, struct arena *arena)
+int run_state_write(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		    struct err *err)
 {
-	struct tree *map = tree_map(arena);
-
-	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++)
-		tree_set_shared(arena, map, run_state_host_key(ctx->cluster, i),
-				ctx->nodes[i].joined_later);
-	return map;
-}
-
-static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
-				  struct arena *arena)
-{
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(buf) struct buf text = BUF_INIT(STATE_MAX);
 	const struct play_node *self = play_node(ctx, node);
-	struct tree *state = tree_map(arena);
+	struct tree *state = tree_map(arena), *joined = tree_map(arena);
 
 	tree_set_kind(arena, state, "RunState");
 	tree_set_number(arena, state, "format", RUN_FORMAT);
@@ -158,24 +140,19 @@ static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
 	tree_set_string(arena, state, "otherHosts",
 			cluster_hosts_text(ctx->cluster, ctx->cluster->count, arena));
 	tree_set_string(arena, state, "votersBefore", self->voters_before);
-	tree_set(arena, state, "joinedLater", list_joined_later(ctx, arena));
+	/* each host notes those of all, for the process may die before every host has its record */
+	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++)
+		tree_set_shared(arena, joined, run_state_host_key(ctx->cluster, i),
+				ctx->nodes[i].joined_later);
+	tree_set(arena, state, "joinedLater", joined);
 	if (ctx->drill) {
 		tree_set_number(arena, state, "drillPort", ctx->drill->port);
 		tree_set_number(arena, state, "drillLimitSeconds", ctx->drill->limit_s);
 	}
-	return state;
-}
-
-int run_state_write(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		    struct err *err)
-{
-	scoped(arena) struct arena *arena = arena_new();
-	scoped(buf) struct buf text = BUF_INIT(STATE_MAX);
-	scoped(mem) char *path = path_run(ctx, "state.json");
-
-	if (json_write(state_to_json(node, ctx, arena), false, &text, err))
+	if (json_write(state, false, &text, err))
 		return -1;
-	return node_write(node, text.data, text.len, path, 0600, deadline, err);
+	return node_write(node, text.data, text.len, RUN_PATH(ctx->run, "state.json"), 0600,
+			  deadline, err);
 }
 
 int run_state_update_bump(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -232,7 +209,7 @@ static int state_from_json(const struct tree *state, struct run_state *out, stru
 	const char *existed = tree_string(state, "dataDirExisted");
 	const uint64_t format = tree_number(state, "format");
 
-	if (!version || strcmp(version, API_VERSION) != 0)
+	if (!text_same(version, API_VERSION))
 		return err_set(err, ERR_CONFIG, "apiVersion is %s, but this program reads %s",
 			       version ? version : "missing", API_VERSION);
 	if (format != RUN_FORMAT) {
@@ -317,9 +294,8 @@ int run_state_read(struct node *node, const char *run, struct arena *arena, uint
 		return err_set(err, ERR_USAGE, "\"%.40s\" is not the name of a run", run);
 	scoped(mem) char *directory = service_path(run, NULL);
 	scoped(mem) char *path = service_path(run, "state.json");
-	const char *const paths[] = { directory, path };
 	if (run_state_read_lock(node, deadline, &lock, err) ||
-	    probe_exist(node, paths, 2, deadline, there, err))
+	    probe_exist(node, argv(directory, path), 2, deadline, there, err))
 		return -1;
 	out->locked = strcmp(lock.run, run) == 0;
 	out->begun = there[0];
@@ -337,36 +313,29 @@ int run_state_read(struct node *node, const char *run, struct arena *arena, uint
 int run_state_mark(struct node *node, const struct play_ctx *ctx, const char *mark,
 		   uint64_t deadline, struct err *err)
 {
-	scoped(mem) char *path = path_run(ctx, mark);
-
-	return node_run(node, argv("install", "-m", "0600", "/dev/null", path), deadline, NULL,
-			err);
+	return node_run(node, argv("install", "-m", "0600", "/dev/null", RUN_PATH(ctx->run, mark)),
+			deadline, NULL, err);
 }
 
 int run_state_mark_durable(struct node *node, const struct play_ctx *ctx, const char *mark,
 			   uint64_t deadline, struct err *err)
 {
-	scoped(mem) char *directory = path_run(ctx, NULL);
-
 	if (run_state_mark(node, ctx, mark, deadline, err))
 		return -1;
-	return node_run(node, argv("sync", "-d", directory), deadline, NULL, err);
+	return node_run(node, argv("sync", "-d", RUN_PATH(ctx->run, NULL)), deadline, NULL, err);
 }
 
 int run_state_marked(struct node *node, const struct play_ctx *ctx, const char *mark,
 		     uint64_t deadline, bool *marked, struct err *err)
 {
-	scoped(mem) char *path = path_run(ctx, mark);
-
-	return node_exists(node, path, deadline, marked, err);
+	return node_exists(node, RUN_PATH(ctx->run, mark), deadline, marked, err);
 }
 
 int run_state_write_holder(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			   struct err *err)
 {
-	scoped(mem) char *path = path_run(ctx, "holder");
-
-	if (node_write(node, ctx->holder, strlen(ctx->holder), path, 0600, deadline, err))
+	if (node_write(node, ctx->holder, strlen(ctx->holder), RUN_PATH(ctx->run, "holder"), 0600,
+		       deadline, err))
 		return -1;
 	play_node(ctx, node)->holder_written = true;
 	if (node->guard)
@@ -410,7 +379,6 @@ int run_state_take_over(struct node *node, const struct play_ctx *ctx, uint64_t 
 			struct err *err)
 {
 	scoped(mem) char *directory = path_run(ctx, NULL);
-	scoped(mem) char *path = path_run(ctx, "holder");
 	struct lock lock;
 	bool ours;
 
@@ -418,7 +386,7 @@ int run_state_take_over(struct node *node, const struct play_ctx *ctx, uint64_t 
 		return -1;
 	ours = strcmp(lock.run, ctx->run) == 0;
 	/* a node on which the run has already finished still names the previous holder */
-	if (!ours && node_exists(node, path, deadline, &ours, err))
+	if (!ours && node_exists(node, RUN_PATH(ctx->run, "holder"), deadline, &ours, err))
 		return -1;
 	if (!ours)
 		return 0;
@@ -442,10 +410,7 @@ int run_state_list_runs(struct node *node, uint64_t deadline, char runs[][RUN_ID
 		return 0;
 	if (node_run(node, argv("ls", "-1", RUNS), deadline, &list, err))
 		return -1;
-	for (const char *at = buf_str(&list); *at;) {
-		size_t len = strcspn(at, "\n");
-		scoped(mem) char *name = mem_printf("%.*s", (int)len, at);
-		at += len + (at[len] == '\n');
+	for (char *rest = list.data, *name; (name = strsep(&rest, "\n"));) {
 		if (!strchr(name, '-') || !is_run_name(name))
 			continue;
 		if (*count == max) { /* drop the oldest: it is the least likely to be unfinished */
@@ -453,7 +418,7 @@ int run_state_list_runs(struct node *node, uint64_t deadline, char runs[][RUN_ID
 			--*count;
 			++*older;
 		}
-		memcpy(runs[(*count)++], name, len + 1);
+		memcpy(runs[(*count)++], name, strlen(name) + 1);
 	}
 	return 0;
 }

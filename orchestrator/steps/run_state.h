@@ -52,8 +52,7 @@ struct run_state {
 };
 
 /* Writes state.json into the run's directory, which must be there. */
-int run_state_write(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		    struct err *err);
+step_fn run_state_write;
 
 /*
  * Reads a run's state.json and probes its phase.  Returns 0 with out->found false if there is no
@@ -67,8 +66,7 @@ int run_state_read(struct node *node, const char *run, struct arena *arena, uint
  * was built with the old value loses its mark first, so that it is built again.  -1: as
  * run_state_read.
  */
-int run_state_update_bump(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			  struct err *err);
+step_fn run_state_update_bump;
 
 /* Sets phase, undoing and committed.  out->data_dir and wal_dir must be set. */
 int run_state_probe(struct node *node, const char *run, uint64_t deadline, struct run_state *out,
@@ -102,16 +100,14 @@ int run_state_marked(struct node *node, const struct play_ctx *ctx, const char *
  * run_state_write_holder names this process; from then on the file must be there.
  * run_state_forget_holder ends that, before the run's directory is removed.
  */
-int run_state_write_holder(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			   struct err *err);
+step_fn run_state_write_holder;
 void run_state_forget_holder(struct node *node, const struct play_ctx *ctx);
 
 /*
  * For a process that resumes a run: names it as holder where the run holds the lock, or has ended
  * and left its directory.  On other nodes it does nothing.
  */
-int run_state_take_over(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			struct err *err);
+step_fn run_state_take_over;
 
 /* Which run holds the node's lock.  -1: REMOTE, when the file is not a lock of ours. */
 struct lock {

@@ -289,8 +289,7 @@ int lock_without_state(struct node *, const struct play_ctx *, uint64_t, struct 
  * Removes lock and directory of a run that died before it wrote its state.json on any node.
  * ctx->undoing is set.  -1: UNSAFE, when the run did more than that, or has gone on meanwhile.
  */
-int unlock_unstarted_run(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			 struct err *err);
+step_fn unlock_unstarted_run;
 
 /* step_snapshot.c */
 step_fn step_put_snapshot, step_drop_snapshot;
@@ -333,23 +332,20 @@ bool etcd_starts_one_by_one(const struct play_ctx *);
  * pod once more: it is stopped again, a few times.  -1: UNSAFE, when it keeps coming back or
  * somebody has released it; TIMEOUT, when it does not end.
  */
-int services_ensure_stopped(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			    struct err *err);
+step_fn services_ensure_stopped;
 
 /* step_etcd.c */
 step_fn step_wait_etcd, step_wait_survivor, step_put_records;
 /*
  * The loop of these: waits until the member has the expected ids, voters and a leader, and passes
- * `check`.  gave_up is asked after each failure; true ends the wait with err.
+ * `check`.  It fails early if `etcd` (NULL: the drill's) has ended for good.
  */
 struct etcd_client;
 struct etcd_status;
 typedef int member_check(struct etcd_client *, struct play_node *, const struct play_ctx *,
 			 const struct etcd_status *, uint64_t deadline, struct err *);
-typedef bool member_gave_up(struct node *, const struct play_ctx *, uint64_t *next_look,
-			    struct err *);
 int wait_member(struct node *node, const struct play_ctx *ctx, member_check *check,
-		member_gave_up *gave_up, uint64_t deadline, struct err *err);
+		const struct service *etcd, uint64_t deadline, struct err *err);
 member_check member_has_snapshot; /* its data and its alarms are the snapshot's */
 int evaluate_wait_etcd(const struct play_ctx *, struct err *);
 

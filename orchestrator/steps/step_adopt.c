@@ -18,6 +18,7 @@
 enum { ASK_MS = 15 * 1000, POLL_MS = 300, PATCH_MAX = 2 * 1024 * 1024 };
 
 #define ROLE "node-role.kubernetes.io/control-plane"
+#define CONTROL_PLANES "/api/v1/nodes?labelSelector=node-role.kubernetes.io%2Fcontrol-plane"
 #define SYSTEM "/api/v1/namespaces/kube-system"
 
 /* One attempt. */
@@ -148,11 +149,6 @@ int step_update_server(struct node *node, const struct play_ctx *ctx, uint64_t d
 	return keep_trying(node, ctx, update_server, deadline, err);
 }
 
-static const struct tree *list_control_planes(const struct talk *t, struct err *err)
-{
-	return get(t, "/api/v1/nodes?labelSelector=node-role.kubernetes.io%2Fcontrol-plane", err);
-}
-
 static const char *name_of(const struct tree *object)
 {
 	return tree_text(tree_at(object, "metadata", "name", NULL));
@@ -162,11 +158,10 @@ static const char *name_of(const struct tree *object)
 static bool is_node_of(const struct talk *t, const struct tree *object, const struct tree *old)
 {
 	const char *name = name_of(object), *address = tree_string(old, "address");
-	bool same = name && text_same(name, tree_string(old, "name"));
+	const struct tree *addresses = tree_at(object, "status", "addresses", NULL);
+	bool same = name && (text_same(name, tree_string(old, "name")) ||
+			     (address && tree_find(addresses, "address", address)));
 
-	for (const struct tree *at = tree_first(tree_get(object, "status"), "addresses");
-	     at && name && address; at = at->next)
-		same |= text_same(tree_string(at, "address"), address);
 	/* a member has the name of its Node, whatever --nodes calls the host in a resume */
 	for (size_t i = 0; i < t->ctx->cluster->count; i++)
 		same &= !text_same(name, t->ctx->cluster->members[i].name);
@@ -182,15 +177,6 @@ static bool has_taint(const struct tree *list, const struct tree *taint)
 	return false;
 }
 
-static void add_taint(struct arena *arena, struct tree *list, const struct tree *taint)
-{
-	struct tree *copy = arena_alloc(arena, sizeof(*copy));
-
-	*copy = *taint;
-	copy->next = NULL;
-	tree_add(list, copy);
-}
-
 /* Those of two Nodes.  Kubernetes' own taints tell how the old host was doing. */
 static struct tree *merge_taints(struct arena *arena, const struct tree *now,
 				 const struct tree *old)
@@ -198,14 +184,14 @@ static struct tree *merge_taints(struct arena *arena, const struct tree *now,
 	struct tree *list = tree_list(arena);
 
 	for (const struct tree *at = tree_first(tree_get(now, "spec"), "taints"); at; at = at->next)
-		add_taint(arena, list, at);
+		tree_set_shared(arena, list, NULL, at);
 	for (const struct tree *at = tree_first(tree_get(old, "spec"), "taints"); at;
 	     at = at->next) {
 		const char *key = tree_string(at, "key");
 		if (key && strncmp(key, "node.kubernetes.io/", 19) != 0 &&
 		    strncmp(key, "node.cloudprovider.kubernetes.io/", 33) != 0 &&
 		    !has_taint(list, at))
-			add_taint(arena, list, at);
+			tree_set_shared(arena, list, NULL, at);
 	}
 	return list;
 }
@@ -256,7 +242,7 @@ static int adopt_node(const struct talk *t, struct err *err)
 		return err_hint(err, "see that %s leads here; on the node: journalctl -u kubelet",
 				tree_string(t->notes, "server"));
 	}
-	if (!now || !(all = list_control_planes(t, err)))
+	if (!now || !(all = get(t, CONTROL_PLANES, err)))
 		return -1;
 	if (tree_at(now, "metadata", "labels", ROLE, NULL))
 		return 0;
@@ -329,7 +315,7 @@ int step_register_node(struct node *node, const struct play_ctx *ctx, uint64_t d
 /* The old Nodes' pods would stay for a minute or two, and etcd's would mislead kubeadm and us. */
 static int drop_old_nodes(const struct talk *t, struct err *err)
 {
-	const struct tree *all = list_control_planes(t, err);
+	const struct tree *all = get(t, CONTROL_PLANES, err);
 
 	for (const struct tree *at = tree_first(all, "items"); at; at = at->next) {
 		const struct tree *old = tree_first(t->notes, "old");

@@ -39,24 +39,6 @@ static bool all_have_room(const struct play_ctx *ctx)
 	return true;
 }
 
-static int clear_alarm(struct node *node, const struct play_ctx *ctx, struct etcd_client *client,
-		       const struct etcd_alarm *alarm, uint64_t deadline, struct err *err)
-{
-	struct play_node *self = play_node(ctx, node);
-
-	if (node_check_guard(node, deadline, err))
-		return -1;
-	if (!etcd_alarm_disarm(client, alarm, deadline_sooner(deadline, ASK_MS), err))
-		return 0;
-	if (err->code != ERR_ETCD)
-		return -1;
-	/* a refusal is reported at the end of the run, and must not keep the API servers down */
-	log_at(2, "%s: %s", node->name, err->text);
-	snprintf(self->alarm_error, sizeof(self->alarm_error), "%.150s", err->text);
-	*err = ERR_INIT;
-	return 0;
-}
-
 /* On all nodes at once: clearing an alarm that another node has just cleared is no error. */
 int step_clear_alarms(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
@@ -78,8 +60,17 @@ int step_clear_alarms(struct node *node, const struct play_ctx *ctx, uint64_t de
 		if (!(kind & ctx->snapshot_alarms) ||
 		    (kind == ETCD_ALARM_NOSPACE && !all_have_room(ctx)))
 			continue;
-		if (clear_alarm(node, ctx, client, &alarms.list[i], deadline, err))
+		if (node_check_guard(node, deadline, err))
 			return -1;
+		if (!etcd_alarm_disarm(client, &alarms.list[i], deadline_sooner(deadline, ASK_MS),
+				       err))
+			continue;
+		if (err->code != ERR_ETCD)
+			return -1;
+		/* a refusal is reported at the run's end, and must not keep the API servers down */
+		log_at(2, "%s: %s", node->name, err->text);
+		snprintf(self->alarm_error, sizeof(self->alarm_error), "%.150s", err->text);
+		*err = ERR_INIT;
 	}
 	if (etcd_alarm_list(client, deadline_sooner(deadline, ASK_MS), &alarms, err))
 		return -1;

@@ -372,18 +372,6 @@ static int ask_status(struct node *node, const struct member *member, struct etc
 	return client ? etcd_status(client, soon, out, err) : -1;
 }
 
-/* One command and no sync, as the API is down.  A number that is cut off is only too low. */
-static int write_revision(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			  struct err *err)
-{
-	scoped(mem) char *file = mem_printf("of=" RUNS "/%s/" REVISION_FILE, ctx->run);
-	scoped(mem) char *text =
-		mem_printf("%llu\n", (unsigned long long)play_node(ctx, node)->last_revision);
-	const struct node_input input = { .fd = -1, .data = text, .len = strlen(text) };
-
-	return node_feed(node, argv("dd", file, "status=none"), &input, deadline, err);
-}
-
 /* In a resume the old member may be stopped, or the new one may answer: then the note stands. */
 int step_note_revision(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
@@ -402,7 +390,12 @@ int step_note_revision(struct node *node, const struct play_ctx *ctx, uint64_t d
 	if (!answers || status.cluster_id == self->expected_cluster)
 		return catch_up_read_revision(node, ctx, deadline, err);
 	self->last_revision = status.revision;
-	return write_revision(node, ctx, deadline, err);
+	scoped(mem) char *file = mem_printf("of=" RUNS "/%s/" REVISION_FILE, ctx->run);
+	scoped(mem) char *text = mem_printf("%llu\n", (unsigned long long)status.revision);
+	const struct node_input input = { .fd = -1, .data = text, .len = strlen(text) };
+
+	/* one command and no sync, as the API is down; a number that is cut off is only too low */
+	return node_feed(node, argv("dd", file, "status=none"), &input, deadline, err);
 }
 
 /* A member that has started empty has a leader, too, but not the data. */

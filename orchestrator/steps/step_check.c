@@ -78,9 +78,8 @@ static int check_quota(struct node *node, const struct play_ctx *ctx, uint64_t d
 	(void)deadline;
 	uint64_t quota = etcd_quota(member);
 
-	if (ctx->db_size < quota)
-		return 0;
-	if (quota_has_room(member, ctx->snapshot_in_use)) /* it fits once it is defragmented */
+	/* it fits as it is, or once it is defragmented */
+	if (ctx->db_size < quota || quota_has_room(member, ctx->snapshot_in_use))
 		return 0;
 	err_set(err, ERR_UNSAFE,
 		"the snapshot's database is %llu MiB, over etcd's quota of %llu MiB: etcd would "
@@ -97,19 +96,6 @@ static int check_paths(struct node *node, const struct play_ctx *ctx, uint64_t d
 	return probe_safe_member(node, play_node(ctx, node)->member, deadline, err);
 }
 
-/* A run that is resumed has its files on the node already. */
-static uint64_t needed_space(const struct node *node, const struct play_ctx *ctx, bool resumed)
-{
-	uint64_t need = SPARE;
-
-	if (resumed)
-		return need;
-	need += ctx->survivor ? ctx->db_size : 2 * ctx->snapshot_size;
-	if (build_defragments(ctx, play_node(ctx, node)->member)) /* defrag makes a copy */
-		need += ctx->snapshot_in_use;
-	return need;
-}
-
 static int check_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
@@ -117,9 +103,14 @@ static int check_lock(struct node *node, const struct play_ctx *ctx, uint64_t de
 	bool ours = false;
 	int failed = probe_lock(node, ctx, deadline, &ours, err);
 
-	self->need_bytes = self->member ? needed_space(node, ctx, ours) : 0;
-	if (failed || ours || !self->member)
+	self->need_bytes = self->member ? SPARE : 0;
+	if (ours || !self->member) /* a run that is resumed has its files on the node already */
 		return failed;
+	self->need_bytes += ctx->survivor ? ctx->db_size : 2 * ctx->snapshot_size;
+	if (build_defragments(ctx, self->member)) /* defrag makes a copy */
+		self->need_bytes += ctx->snapshot_in_use;
+	if (failed)
+		return -1;
 	return node_exists(node, self->member->data_dir, deadline, &self->data_existed, err);
 }
 

@@ -68,7 +68,8 @@ static int check_disk_margin(struct node *node, const struct play_ctx *ctx, uint
 			     struct err *err)
 {
 	const struct play_node *self = play_node(ctx, node);
-	const uint64_t need = drill_program_space(runs_api(node, ctx));
+	/* today's etcd and etcdutl are 40 MiB together, and kube-apiserver up to 130 */
+	const uint64_t need = (runs_api(node, ctx) ? 64 + 192 : 64) * MIB;
 	struct scratch *s = drill_scratch(node, ctx);
 
 	if (!s->driver->check_disk(s, need, deadline, err) &&
@@ -198,17 +199,10 @@ int step_start_drill(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	return 0;
 }
 
-static bool drill_gave_up(struct node *node, const struct play_ctx *ctx, uint64_t *next_look,
-			  struct err *err)
-{
-	(void)next_look;
-	return drill_why_ended(node, ctx, false, err);
-}
-
 int step_wait_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
-	return wait_member(node, ctx, member_has_snapshot, drill_gave_up, deadline, err);
+	return wait_member(node, ctx, member_has_snapshot, NULL, deadline, err);
 }
 
 int step_stop_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,

@@ -45,10 +45,10 @@ static int start_server(struct node *node, const struct play_ctx *ctx, uint64_t 
 {
 	const struct play_node *self = play_node(ctx, node);
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(mem) char *directory = path_run(ctx, DRILL_API_DIR);
 	const struct member *member = self->member ? self->member : &ctx->cluster->members[0];
 	scoped(mem) char *peer = self->member ? NULL : url_host(member->listen_client);
-	const struct apiserver_scratch scratch = { member->client_url, directory,
+	const struct apiserver_scratch scratch = { member->client_url,
+						   RUN_PATH(ctx->run, DRILL_API_DIR),
 						   ctx->drill->port + DRILL_API };
 	const char *flags[APISERVER_FLAGS_MAX];
 	struct scratch *s = drill_scratch(node, ctx);
@@ -124,27 +124,22 @@ static int check_may_get_ready(struct node *node, const struct play_ctx *ctx, st
 	return err_in(err, "the drill's API server cannot become ready");
 }
 
-/* A browse skips the slowest start-up hook (one second): reads do not need what it creates. */
-static const char *ready_path(const struct play_ctx *ctx)
-{
-	return ctx->drill->alone ? "/readyz?exclude=poststarthook/scheduling/"
-				   "bootstrap-system-priority-classes"
-				 : "/readyz";
-}
-
 static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
 	scoped(kube) struct kube *client = drill_api_client(node, ctx, deadline, err);
 	const struct scratch_program server = drill_program(ctx, true);
+	/* a browse skips the slowest start-up hook (1 s): reads do not need what it creates */
+	const char *path = ctx->drill->alone ? "/readyz?exclude=poststarthook/scheduling/"
+					       "bootstrap-system-priority-classes"
+					     : "/readyz";
 	uint64_t diagnose_at = deadline_in(DIAGNOSE_MS);
 
 	while (client) {
 		scoped(http_answer) struct http_answer answer = { 0 };
 		struct err why = ERR_INIT;
 		bool late = now_ms() >= diagnose_at;
-		int failed =
-			kube_do(client, ready_path(ctx), NULL, deadline_in(ASK_MS), &answer, &why);
+		int failed = kube_do(client, path, NULL, deadline_in(ASK_MS), &answer, &why);
 		if (!failed && answer.status == 200)
 			return 0;
 		if (failed && err_is_final(&why)) {
@@ -228,13 +223,6 @@ static void add_unknown(struct drill_node *drill, const struct api_resources *re
 	add_uncounted(drill, unanswered ? drill->unanswered : drill->not_served, what);
 }
 
-/* kube-apiserver keeps these records for itself.  They are no API objects. */
-static bool is_internal(const char *resource)
-{
-	return text_same(resource, "masterleases") || text_same(resource, "peerserverleases") ||
-	       text_same(resource, "ranges");
-}
-
 /* Counts at the snapshot's revision, to ignore objects that the API server has created since. */
 static int count_objects(struct node *node, const struct play_ctx *ctx, struct kube *client,
 			 uint64_t deadline, struct err *err)
@@ -253,7 +241,10 @@ static int count_objects(struct node *node, const struct play_ctx *ctx, struct k
 		const struct api_resource *resource =
 			api_resources_find(&resources, want->resource);
 		uint64_t count;
-		if (!want->resource[0] || is_internal(want->resource))
+		/* kube-apiserver keeps these records for itself: they are no API objects */
+		if (!want->resource[0] || text_same(want->resource, "masterleases") ||
+		    text_same(want->resource, "peerserverleases") ||
+		    text_same(want->resource, "ranges"))
 			continue;
 		if (!resource) {
 			add_unknown(drill, &resources, want);

@@ -12,16 +12,6 @@
 
 enum { ASK_MS = 5000, POLL_MS = 100 };
 
-static struct cluster_ids expected_ids(const struct play_ctx *ctx, const struct play_node *self)
-{
-	struct cluster_ids ids = { .cluster = self->expected_cluster,
-				   .count = ctx->cluster->count };
-
-	for (size_t i = 0; i < ids.count; i++)
-		ids.members[i] = ctx->nodes[i].expected_member;
-	return ids;
-}
-
 /* Whether etcd reports only errors that were already in the snapshot. */
 static bool errors_expected(const struct play_ctx *ctx, const struct etcd_status *status)
 {
@@ -54,22 +44,6 @@ static int check_alarms(struct etcd_client *client, const struct play_ctx *ctx, 
 	return err_hint(err, "etcd's WAL on the nodes says why; try another snapshot");
 }
 
-static int compare_with_snapshot(struct play_node *self, const struct play_ctx *ctx,
-				 const struct etcd_hash *hash, struct err *err)
-{
-	uint32_t want;
-
-	if (!etcd_restored_hash_at(&ctx->snapshot_hash, hash, &want))
-		return 0;
-	self->hash_proved = hash->hash == want;
-	if (self->hash_proved)
-		return 0;
-	err_set(err, ERR_UNSAFE,
-		"the member's data differs from the snapshot (HashKV %08x and %08x)", hash->hash,
-		want);
-	return err_hint(err, "check this node's disk and memory; then restore again");
-}
-
 /* Requests are limited to ASK_MS, except HashKV, for which etcd reads the whole database. */
 int member_has_snapshot(struct etcd_client *client, struct play_node *self,
 			const struct play_ctx *ctx, const struct etcd_status *status,
@@ -79,6 +53,7 @@ int member_has_snapshot(struct etcd_client *client, struct play_node *self,
 	const uint64_t bumped = ctx->snapshot_revision + ctx->bump_revision;
 	const uint64_t revision = status->revision >= bumped ? bumped : ctx->snapshot_revision;
 	struct etcd_hash hash;
+	uint32_t want;
 
 	if (status->errors[0] && !errors_expected(ctx, status))
 		return err_set(err, ERR_ETCD, "etcd reports: %s", status->errors);
@@ -93,7 +68,15 @@ int member_has_snapshot(struct etcd_client *client, struct play_node *self,
 		return 0;
 	}
 	self->hash = hash.hash;
-	return compare_with_snapshot(self, ctx, &hash, err);
+	if (!etcd_restored_hash_at(&ctx->snapshot_hash, &hash, &want))
+		return 0;
+	self->hash_proved = hash.hash == want;
+	if (self->hash_proved)
+		return 0;
+	err_set(err, ERR_UNSAFE,
+		"the member's data differs from the snapshot (HashKV %08x and %08x)", hash.hash,
+		want);
+	return err_hint(err, "check this node's disk and memory; then restore again");
 }
 
 static int check_member(struct etcd_client *client, struct play_node *self,
@@ -101,10 +84,13 @@ static int check_member(struct etcd_client *client, struct play_node *self,
 			struct err *err)
 {
 	uint64_t deadline = deadline_sooner(step_deadline, ASK_MS);
-	const struct cluster_ids ids = expected_ids(ctx, self);
+	struct cluster_ids ids = { .cluster = self->expected_cluster,
+				   .count = ctx->cluster->count };
 	struct etcd_status status;
 	struct etcd_members members;
 
+	for (size_t i = 0; i < ids.count; i++)
+		ids.members[i] = ctx->nodes[i].expected_member;
 	if (etcd_status(client, deadline, &status, err))
 		return -1;
 	self->found_member = status.member_id;
@@ -118,7 +104,7 @@ static int check_member(struct etcd_client *client, struct play_node *self,
 }
 
 int wait_member(struct node *node, const struct play_ctx *ctx, member_check *check,
-		member_gave_up *gave_up, uint64_t deadline, struct err *err)
+		const struct service *etcd, uint64_t deadline, struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
 	struct err before = ERR_INIT;
@@ -132,7 +118,8 @@ int wait_member(struct node *node, const struct play_ctx *ctx, member_check *che
 		if (err->code == ERR_UNSAFE || err_is_final(err))
 			return -1;
 		log_at(4, "%s: %s", node->name, err->text);
-		if (gave_up(node, ctx, &next_look, err))
+		if (etcd ? service_gave_up(etcd, ERR_ETCD, &next_look, err)
+			 : drill_why_ended(node, ctx, false, err))
 			return -1;
 		if (now_ms() >= deadline) {
 			err_add_earlier(err, &before);
@@ -148,20 +135,12 @@ int wait_member(struct node *node, const struct play_ctx *ctx, member_check *che
 	return -1;
 }
 
-static bool etcd_gave_up(struct node *node, const struct play_ctx *ctx, uint64_t *next_look,
-			 struct err *err)
-{
-	const struct service etcd = play_etcd(node, ctx);
-
-	return service_gave_up(&etcd, ERR_ETCD, next_look, err);
-}
-
 static int wait_service(struct node *node, const struct play_ctx *ctx, member_check *check,
 			uint64_t deadline, struct err *err)
 {
 	const struct service etcd = play_etcd(node, ctx);
 
-	if (!wait_member(node, ctx, check, etcd_gave_up, deadline, err))
+	if (!wait_member(node, ctx, check, &etcd, deadline, err))
 		return 0;
 	if (err->cause == CAUSE_DENIED && err->code != ERR_SSH)
 		return err_hint(err,

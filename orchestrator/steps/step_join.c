@@ -255,12 +255,11 @@ int step_remove_member(struct node *node, const struct play_ctx *ctx, uint64_t d
 /* The mark precedes the request, which may never have been sent, or have been refused. */
 static int confirm_removal(struct attempt *a, struct err *err)
 {
-	scoped(mem) char *mark = path_run(a->ctx, MARK_REMOVING);
-
 	if (ask_peers(a, err))
 		return -1;
 	if (has_old_voter(a))
-		return node_run(a->node, argv("rm", "-f", mark), a->deadline, NULL, err);
+		return node_run(a->node, argv("rm", "-f", RUN_PATH(a->ctx->run, MARK_REMOVING)),
+				a->deadline, NULL, err);
 	log_warning("%s: etcd cannot take a member back, so the old one stays removed",
 		    a->node->name);
 	return 0;
@@ -307,9 +306,8 @@ static int add_learner(struct attempt *a, struct err *err)
 	scoped(buf) struct buf members = BUF_INIT(64 * 1024);
 	const struct service etcd = play_etcd(a->node, a->ctx);
 
-	if (check_peers(a, err))
-		return -1;
-	if (!find_new(a) && run_state_mark(a->node, a->ctx, MARK_ADDING, a->deadline, err))
+	if (check_peers(a, err) ||
+	    (!find_new(a) && run_state_mark(a->node, a->ctx, MARK_ADDING, a->deadline, err)))
 		return -1;
 	if (!find_new(a) &&
 	    membership_add_learner(a->client, a->member->peer_url, soon(a, CHANGE_MS), err))

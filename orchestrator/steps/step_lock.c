@@ -13,19 +13,16 @@ int probe_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct run_state other;
-	struct err unknown = ERR_INIT;
 	struct lock lock;
 
 	*ours = false;
 	if (run_state_read_lock(node, deadline, &lock, err))
 		return -1;
-	if (!lock.run[0])
-		return 0;
-	*ours = strcmp(lock.run, ctx->run) == 0;
-	if (*ours)
+	*ours = lock.run[0] && strcmp(lock.run, ctx->run) == 0;
+	if (!lock.run[0] || *ours)
 		return 0;
 	const char *phase = "progress unknown";
-	if (!run_state_read(node, lock.run, arena, deadline, &other, &unknown) && other.found)
+	if (!run_state_read(node, lock.run, arena, deadline, &other, NO_ERR) && other.found)
 		phase = phase_text(other.phase);
 	err_set(err, ERR_UNSAFE, "another run holds the lock: %s (%s)", lock.message, phase);
 	return err_hint(
@@ -37,14 +34,11 @@ int probe_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 static int make_run_directory(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			      struct err *err)
 {
-	scoped(mem) char *run = path_run(ctx, NULL);
-	scoped(mem) char *parked = path_run(ctx, "parked");
-	scoped(mem) char *originals = path_run(ctx, "originals");
-	scoped(mem) char *annotated = path_run(ctx, "annotated");
-
-	return node_run(
-		node, argv("install", "-d", "-m", "0700", RUNS, run, parked, originals, annotated),
-		deadline, NULL, err);
+	return node_run(node,
+			argv("install", "-d", "-m", "0700", RUNS, RUN_PATH(ctx->run, NULL),
+			     RUN_PATH(ctx->run, "parked"), RUN_PATH(ctx->run, "originals"),
+			     RUN_PATH(ctx->run, "annotated")),
+			deadline, NULL, err);
 }
 
 static int link_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -74,7 +68,6 @@ int lock_without_state(struct node *node, const struct play_ctx *ctx, uint64_t d
 int step_lock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
-	scoped(mem) char *run = path_run(ctx, NULL);
 	bool ours;
 
 	if (probe_lock(node, ctx, deadline, &ours, err))
@@ -85,7 +78,8 @@ int step_lock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	    (ctx->holder[0] && run_state_write_holder(node, ctx, deadline, err)) ||
 	    run_state_write(node, ctx, deadline, err) || link_lock(node, ctx, deadline, err))
 		return -1;
-	return node_run(node, argv("sync", "-d", RUNS, run), deadline, NULL, err);
+	return node_run(node, argv("sync", "-d", RUNS, RUN_PATH(ctx->run, NULL)), deadline, NULL,
+			err);
 }
 
 /* The marks may not tell: a service is stopped before it gets its mark. */
@@ -109,10 +103,8 @@ static int check_nothing_parked(struct node *node, const struct play_ctx *ctx, u
 static int remove_run_dir(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)
 {
-	scoped(mem) char *run = path_run(ctx, NULL);
-
 	run_state_forget_holder(node, ctx);
-	if (node_run(node, argv("rm", "-rf", "--", run), deadline, NULL, err))
+	if (node_run(node, argv("rm", "-rf", "--", RUN_PATH(ctx->run, NULL)), deadline, NULL, err))
 		return -1;
 	return node_try(node, argv("rmdir", RUNS), deadline, NULL, NULL, err);
 }
@@ -160,10 +152,9 @@ int unlock_unstarted_run(struct node *node, const struct play_ctx *ctx, uint64_t
 	const struct member *member = play_node(ctx, node)->member;
 	struct run_state at = { .data_dir = member ? member->data_dir : NULL,
 				.wal_dir = member ? member->wal_dir : NULL };
-	scoped(mem) char *state_path = path_run(ctx, "state.json");
 	bool there;
 
-	if (node_exists(node, state_path, deadline, &there, err))
+	if (node_exists(node, RUN_PATH(ctx->run, "state.json"), deadline, &there, err))
 		return -1;
 	if (there) /* its process is alive after all */
 		return err_set(err, ERR_UNSAFE,

@@ -26,20 +26,6 @@ static void args_add(struct args *args, const char *word, const char *value)
 	args->list[args->count++] = word;
 	if (value)
 		args->list[args->count++] = value;
-	args->list[args->count] = NULL;
-}
-
-/* The tool, at the lowest priority if there may be a live etcd on the node. */
-static struct args tool_args(const struct node *node, bool yields, const char *tool)
-{
-	struct args args = { .count = 0 };
-
-	if (yields && node->ionice)
-		args_add(&args, "ionice", "-c3");
-	if (yields)
-		args_add(&args, "nice", "-n19");
-	args_add(&args, tool, NULL);
-	return args;
 }
 
 int probe_compare_ids(const struct play_node *self, const char *wal_directory, uint64_t member_id,
@@ -76,12 +62,19 @@ static int restore_snapshot(struct node *node, const struct play_ctx *ctx, const
 			    const char *wal_staged, uint64_t deadline, struct err *err)
 {
 	const struct member *member = play_node(ctx, node)->member;
-	scoped(mem) char *tool = restore_tool_path(ctx, play_node(ctx, node));
 	scoped(mem) char *file =
 		ctx->survivor ? path_database(member->data_dir)
 			      : path_beside(ctx->run, member->data_dir, "snapshot", "snapshot.db");
 	scoped(mem) char *bump = mem_printf("%llu", (unsigned long long)ctx->bump_revision);
-	struct args restore = tool_args(node, !ctx->survivor, tool), defrag = restore;
+	struct args restore = { .count = 0 };
+
+	/* at the lowest priority, if there may be a live etcd on the node */
+	if (!ctx->survivor && node->ionice)
+		args_add(&restore, "ionice", "-c3");
+	if (!ctx->survivor)
+		args_add(&restore, "nice", "-n19");
+	args_add(&restore, TOOL_PATH(ctx, play_node(ctx, node)->tool_is_etcdutl), NULL);
+	struct args defrag = restore;
 
 	args_add(&restore, "snapshot", "restore");
 	args_add(&restore, file, ctx->survivor ? "--skip-hash-check" : NULL);
@@ -186,13 +179,13 @@ int step_drop_member(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	const char *wal = member->wal_dir ? member->wal_dir : member->data_dir;
 	scoped(mem) char *staged = path_new_data(ctx, member->data_dir, NULL);
 	scoped(mem) char *wal_staged = path_new_data(ctx, wal, NULL);
-	scoped(mem) char *built = path_run(ctx, MARK_BUILT);
 
 	if (kill_tools(node, staged, deadline, err))
 		return -1;
 	/* remove the mark first: a half-removed member must not count as built */
-	return node_run(node, argv("rm", "-rf", "--", built, staged, wal_staged), deadline, NULL,
-			err);
+	return node_run(node,
+			argv("rm", "-rf", "--", RUN_PATH(ctx->run, MARK_BUILT), staged, wal_staged),
+			deadline, NULL, err);
 }
 
 int step_build_member(struct node *node, const struct play_ctx *ctx, uint64_t deadline,

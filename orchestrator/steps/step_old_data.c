@@ -17,12 +17,6 @@
  */
 enum { OLD, OLD_WAL, STRAY, STRAY_WAL, RUN, DIRS };
 
-/* The run checks whether it could be rolled back later. */
-static bool asks_about_itself(const struct play_ctx *ctx)
-{
-	return strcmp(ctx->run, ctx->target_run) == 0;
-}
-
 struct left_dirs {
 	char *paths[DIRS];
 };
@@ -87,18 +81,6 @@ static int measure_old_data(struct node *node, const struct play_ctx *ctx, uint6
 	return 0;
 }
 
-/* The error for a node that had already lost its data before the restore. */
-static int no_old_data(const struct play_ctx *ctx, struct err *err)
-{
-	err_set(err, ERR_UNSAFE, "run %s cannot be undone: this node had no usable data before it",
-		ctx->target_run);
-	return err_hint(
-		err,
-		"restore a snapshot from that time; or make one from a node that had its data: "
-		"save old.db --member NODE --database %s/.before-%s/member/snap/db",
-		ctx->cluster->members[0].data_dir, ctx->target_run);
-}
-
 /* A run may check its own old data while it holds the lock. */
 static int check_finished(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)
@@ -108,7 +90,7 @@ static int check_finished(struct node *node, const struct play_ctx *ctx, uint64_
 
 	if (run_state_read(node, ctx->target_run, arena, deadline, &state, err))
 		return -1;
-	if (!state.locked || asks_about_itself(ctx))
+	if (!state.locked || text_same(ctx->run, ctx->target_run))
 		return 0;
 	err_set(err, ERR_UNSAFE, "run %s has not finished: %s", ctx->target_run,
 		phase_text(state.phase));
@@ -144,7 +126,14 @@ int step_check_old_data(struct node *node, const struct play_ctx *ctx, uint64_t 
 	}
 	if (!probe_wal_ids(node, wal, deadline, &self->found_member, &self->found_cluster, err))
 		return 0;
-	return err->code == ERR_CORRUPT || err->code == ERR_REMOTE ? no_old_data(ctx, err) : -1;
+	if (err->code != ERR_CORRUPT && err->code != ERR_REMOTE)
+		return -1;
+	err_set(err, ERR_UNSAFE, "run %s cannot be undone: this node had no usable data before it",
+		ctx->target_run);
+	return err_hint(err,
+			"restore a snapshot from that time; or make one from a node that had its "
+			"data: save old.db --member NODE --database %s/.before-%s/member/snap/db",
+			ctx->cluster->members[0].data_dir, ctx->target_run);
 }
 
 int evaluate_check_old_data(const struct play_ctx *ctx, struct err *err)

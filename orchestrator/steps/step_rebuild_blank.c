@@ -213,8 +213,7 @@ static int check_endpoint_is_silent(struct node *node, const struct play_rebuild
 	struct tree *list = tree_list(arena);
 	struct err silent = ERR_INIT;
 
-	tree_add(list, tree_new_string(arena, arena_printf(arena, "%s/%u", host,
-							   url_port(rebuild->server))));
+	tree_addf(arena, list, "%s/%u", host, url_port(rebuild->server));
 	if (ask_script(node, script_listeners, list, deadline, &listens, err))
 		return -1;
 	if (!listens)
@@ -241,11 +240,9 @@ int blank_check_old_are_gone(struct node *node, const struct play_ctx *ctx, uint
 {
 	scoped(mem) char *place = NULL;
 
-	if (ctx->rebuild->server && check_endpoint_is_silent(node, ctx->rebuild, deadline, err))
-		return -1;
-	if (!ctx->rebuild->old_ports->first)
-		return 0;
-	if (ask_script(node, script_listeners, ctx->rebuild->old_ports, deadline, &place, err))
+	if ((ctx->rebuild->server && check_endpoint_is_silent(node, ctx->rebuild, deadline, err)) ||
+	    (ctx->rebuild->old_ports->first &&
+	     ask_script(node, script_listeners, ctx->rebuild->old_ports, deadline, &place, err)))
 		return -1;
 	if (!place)
 		return 0;

@@ -122,9 +122,7 @@ int step_put_files(struct node *node, const struct play_ctx *ctx, uint64_t deadl
 int step_drop_files(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
-	scoped(mem) char *run = path_run(ctx, NULL);
-
-	if (node_run(node, argv(SH(drop_files), run), deadline, NULL, err))
+	if (node_run(node, argv(SH(drop_files), RUN_PATH(ctx->run, NULL)), deadline, NULL, err))
 		return -1;
 	return node_run(node, argv("systemctl", "daemon-reload"), deadline, NULL, err);
 }
@@ -133,8 +131,7 @@ int step_drop_files(struct node *node, const struct play_ctx *ctx, uint64_t dead
 static int run_phase(struct node *node, const struct play_ctx *ctx, const char *phase,
 		     const char *part, uint64_t deadline, struct err *err)
 {
-	scoped(mem) char *path = path_run(ctx, REBUILD_KUBEADM);
-	scoped(mem) char *config = mem_printf("--config=%s", path);
+	scoped(mem) char *config = mem_printf("--config=%s", RUN_PATH(ctx->run, REBUILD_KUBEADM));
 
 	return node_run(node, argv(SH(kubeadm), "init", "phase", phase, config, part), deadline,
 			NULL, err)

@@ -29,14 +29,13 @@ static int read_final_pod(struct node *node, const struct play_ctx *ctx, const c
 {
 	scoped(mem) char *incoming = path_of_run(ctx->run, INCOMING, name), *path = NULL;
 	scoped(buf) struct buf text = BUF_INIT(MANIFEST_MAX);
-	struct err damaged = ERR_INIT;
 	bool comes;
 
 	if (node_exists(node, incoming, deadline, &comes, err) ||
 	    (!comes && run_state_find_manifest(node, name, deadline, &path, err)) ||
 	    ((comes || path) && node_read(node, comes ? incoming : path, deadline, &text, err)))
 		return -1;
-	*pod = yaml_parse(arena, buf_str(&text), text.len, MANIFEST_MAX, &damaged);
+	*pod = yaml_parse(arena, buf_str(&text), text.len, MANIFEST_MAX, NO_ERR);
 	return 0;
 }
 
@@ -116,9 +115,8 @@ static const struct tree *read_notes(struct node *node, const struct play_ctx *c
 				     struct arena *arena, uint64_t deadline, struct err *err)
 {
 	scoped(buf) struct buf text = BUF_INIT(NOTES_MAX);
-	scoped(mem) char *path = path_run(ctx, REPAIR_NOTES);
 
-	return node_read(node, path, deadline, &text, err)
+	return node_read(node, RUN_PATH(ctx->run, REPAIR_NOTES), deadline, &text, err)
 		       ? NULL
 		       : json_parse(arena, buf_str(&text), text.len, NOTES_MAX, err);
 }
@@ -432,7 +430,6 @@ int step_restart_in_turn(struct node *node, const struct play_ctx *ctx, uint64_t
 	scoped(arena) struct arena *arena = arena_new();
 	const struct tree *notes = read_notes(node, ctx, arena, deadline, err);
 	struct play_node *self = play_node(ctx, node);
-	struct err unready = ERR_INIT;
 	bool done, spared;
 
 	if (!notes || run_state_marked(node, ctx, MARK_AT_ONCE, deadline, &done, err))
@@ -445,7 +442,7 @@ int step_restart_in_turn(struct node *node, const struct play_ctx *ctx, uint64_t
 			node->name);
 		return 0;
 	}
-	self->was_ready |= !apiserver_ask_ready(node, self, deadline_in(ASK_MS), &unready);
+	self->was_ready |= !apiserver_ask_ready(node, self, deadline_in(ASK_MS), NO_ERR);
 	if (decide_on_etcd(node, ctx, notes, deadline, &spared, err))
 		return -1;
 	return restart_pods(node, ctx, notes, spared, deadline, err);

@@ -17,13 +17,10 @@ static int is_snapshot(struct node *node, const struct play_ctx *ctx, const char
 {
 	char sum[65];
 
-	if (node_exists(node, path, deadline, same, err))
+	if (node_exists(node, path, deadline, same, err) ||
+	    (*same && node_sha256(node, path, deadline, sum, err)))
 		return -1;
-	if (!*same)
-		return 0;
-	if (node_sha256(node, path, deadline, sum, err))
-		return -1;
-	*same = strcmp(sum, ctx->snapshot_sha256) == 0;
+	*same = *same && strcmp(sum, ctx->snapshot_sha256) == 0;
 	return 0;
 }
 
@@ -78,13 +75,11 @@ int step_put_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t de
 	if (done) /* after the swap the snapshot is no longer needed */
 		return 0;
 	/* a new data dir gets the mode that etcd gives it */
-	if (!self->data_existed &&
-	    node_run(node, argv("install", "-d", "-m", "0700", data_dir), deadline, NULL, err))
-		return -1;
-	if (node_run(node, argv("install", "-d", "-m", "0700", directory), deadline, NULL, err) ||
-	    is_snapshot(node, ctx, path, deadline, &same, err))
-		return -1;
-	if (!same && send_snapshot(node, ctx, path, deadline, err))
+	if ((!self->data_existed &&
+	     node_run(node, argv("install", "-d", "-m", "0700", data_dir), deadline, NULL, err)) ||
+	    node_run(node, argv("install", "-d", "-m", "0700", directory), deadline, NULL, err) ||
+	    is_snapshot(node, ctx, path, deadline, &same, err) ||
+	    (!same && send_snapshot(node, ctx, path, deadline, err)))
 		return -1;
 	return restore_tool_fetch(node, ctx, deadline, err);
 }
@@ -109,10 +104,10 @@ int step_drop_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t d
 	const struct play_node *self = play_node(ctx, node);
 	scoped(mem) char *directory =
 		path_beside(ctx->run, self->member->data_dir, "snapshot", NULL);
-	scoped(mem) char *tool = path_run(ctx, "tool");
 
 	if (restore_tool_return(node, ctx, deadline, err) ||
-	    node_run(node, argv("rm", "-rf", "--", directory, tool), deadline, NULL, err))
+	    node_run(node, argv("rm", "-rf", "--", directory, RUN_PATH(ctx->run, "tool")), deadline,
+		     NULL, err))
 		return -1;
 	if (!ctx->undoing) /* after a restore: the empty directory that the new data came from */
 		return step_drop_member(node, ctx, deadline, err);

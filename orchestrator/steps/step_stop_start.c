@@ -12,40 +12,29 @@
 #include "steps/run_state.h"
 #include "steps/step.h"
 
+#include <stdio.h>
 #include <string.h>
 
 enum { POLL_MS = 50, RESTARTS_MAX = 4, LOG_MS = 5000 };
 
 /* The marks of one service. */
 struct marks {
-	struct arena *arena;
-	const char *served_name, *stopped_name, *started_name;
+	char served_name[64], stopped_name[64], started_name[64];
 	bool served;  /* before the run stopped it */
 	bool stopped; /* by this run */
 	bool started; /* again, over the new data */
 };
 
-static void marks_scoped(struct marks *marks)
-{
-	arena_free(marks->arena);
-}
-
-static const char *mark_path(const struct marks *marks, const struct service *s, const char *name)
-{
-	return arena_printf(marks->arena, RUNS "/%s/%s", s->run, name);
-}
-
 static int read_marks(const struct service *s, uint64_t deadline, struct marks *m, struct err *err)
 {
 	bool there[3];
 
-	m->arena = arena_new();
-	m->served_name = arena_printf(m->arena, MARK_SERVED "%s", s->programs[0]);
-	m->stopped_name = arena_printf(m->arena, MARK_STOPPED "%s", s->programs[0]);
-	m->started_name = arena_printf(m->arena, MARK_STARTED "%s", s->programs[0]);
+	snprintf(m->served_name, sizeof(m->served_name), MARK_SERVED "%s", s->programs[0]);
+	snprintf(m->stopped_name, sizeof(m->stopped_name), MARK_STOPPED "%s", s->programs[0]);
+	snprintf(m->started_name, sizeof(m->started_name), MARK_STARTED "%s", s->programs[0]);
 	if (probe_exist(s->node,
-			argv(mark_path(m, s, m->served_name), mark_path(m, s, m->stopped_name),
-			     mark_path(m, s, m->started_name)),
+			argv(RUN_PATH(s->run, m->served_name), RUN_PATH(s->run, m->stopped_name),
+			     RUN_PATH(s->run, m->started_name)),
 			3, deadline, there, err))
 		return -1;
 	m->served = there[0];
@@ -58,7 +47,7 @@ static int read_marks(const struct service *s, uint64_t deadline, struct marks *
 static int prepare_service(const struct service *s, const struct play_ctx *ctx, uint64_t deadline,
 			   struct err *err)
 {
-	scoped(marks) struct marks marks = { .arena = NULL };
+	struct marks marks;
 	unsigned port = 0;
 
 	if (read_marks(s, deadline, &marks, err) || s->driver->prepare(s, deadline, err) ||
@@ -106,7 +95,7 @@ int step_prepare_services(struct node *node, const struct play_ctx *ctx, uint64_
 static int stop_service(const struct service *s, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
-	scoped(marks) struct marks marks = { .arena = NULL };
+	struct marks marks;
 
 	if (read_marks(s, deadline, &marks, err))
 		return -1;
@@ -118,20 +107,11 @@ static int stop_service(const struct service *s, const struct play_ctx *ctx, uin
 	if (s->driver->stop(s, deadline, err) || service_kill(s, deadline, err))
 		return -1;
 	if (marks.started)
-		return node_run(s->node, argv("rm", "-f", mark_path(&marks, s, marks.started_name)),
+		return node_run(s->node, argv("rm", "-f", RUN_PATH(s->run, marks.started_name)),
 				deadline, NULL, err);
 	/* an undo after a power cut must find etcd's mark, if it finds the data swapped */
 	return (s->member ? run_state_mark_durable
 			  : run_state_mark)(s->node, ctx, marks.stopped_name, deadline, err);
-}
-
-/* On an empty data dir etcd would silently start a new, empty cluster. */
-static int check_data_ids(const struct service *s, const struct play_ctx *ctx, uint64_t deadline,
-			  struct err *err)
-{
-	scoped(mem) char *wal = path_wal(s->member->data_dir, s->member->wal_dir);
-
-	return probe_check_ids(s->node, ctx, wal, deadline, err);
 }
 
 /* After an undo: what served before must serve again, or the cluster is not as it was. */
@@ -223,7 +203,7 @@ static int keep_from_founding(const struct service *s, const struct play_ctx *ct
 static int start_service(const struct service *s, const struct play_ctx *ctx, uint64_t deadline,
 			 struct err *err)
 {
-	scoped(marks) struct marks marks = { .arena = NULL };
+	struct marks marks;
 
 	if (read_marks(s, deadline, &marks, err))
 		return -1;
@@ -231,13 +211,17 @@ static int start_service(const struct service *s, const struct play_ctx *ctx, ui
 		if (s->member && marks.stopped && keep_from_founding(s, ctx, deadline, err))
 			return -1;
 		/* the mark goes first: another undo must not stop what runs over the old data */
-		if (node_run(s->node, argv("rm", "-f", mark_path(&marks, s, marks.stopped_name)),
+		if (node_run(s->node, argv("rm", "-f", RUN_PATH(s->run, marks.stopped_name)),
 			     deadline, NULL, err) ||
 		    s->driver->start(s, deadline, err))
 			return -1;
 		return marks.served && !ctx->quorum_lost ? wait_serves_again(s, deadline, err) : 0;
 	}
-	if (s->member && !marks.started && check_data_ids(s, ctx, deadline, err))
+	scoped(mem) char *wal =
+		s->member ? path_wal(s->member->data_dir, s->member->wal_dir) : NULL;
+
+	/* on an empty data dir etcd would silently start a new, empty cluster */
+	if (wal && !marks.started && probe_check_ids(s->node, ctx, wal, deadline, err))
 		return -1;
 	/*
 	 * First the mark: an API server that may have served rules out an undo.  If it was not

@@ -27,25 +27,18 @@ int apiserver_ask_ready(struct node *node, const struct play_node *self, uint64_
 	return client ? ask_ready(client, deadline, err) : -1;
 }
 
-/* An API server that etcd refuses logs only that something has timed out. */
-static int hint_at_log(const struct service *api, const struct play_ctx *ctx, struct err *err)
+int step_wait_apiserver(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			struct err *err)
 {
-	return service_hint_log(
-		api,
-		ctx->snapshot_has_auth
-			? "; etcd's auth is on: add the CN of its client certificate "
-			  "as a user (etcdctl user add), then resume"
-			: "",
-		err);
-}
-
-static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		      struct err *err)
-{
-	const struct play_node *self = play_node(ctx, node);
+	struct play_node *self = play_node(ctx, node);
 	scoped(kube) struct kube *client =
 		kube_through_node(node, &self->api, node->address, deadline, err);
 	const struct service api = play_apiserver(node, ctx);
+	/* an API server that etcd refuses logs only that something has timed out */
+	const char *more = ctx->snapshot_has_auth
+				   ? "; etcd's auth is on: add the CN of its client certificate "
+				     "as a user (etcdctl user add), then resume"
+				   : "";
 	uint64_t next_look = 0;
 
 	if (!client)
@@ -55,28 +48,17 @@ static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t de
 			return -1;
 		log_at(4, "%s: %s", node->name, err->text);
 		if (service_gave_up(&api, ERR_KUBE, &next_look, err))
-			return hint_at_log(&api, ctx, err);
+			return service_hint_log(&api, more, err);
 		if (now_ms() >= deadline) {
-			struct err silent = ERR_INIT;
 			/* the node is reachable: ERR_KUBE tells play.c not to retry */
-			if (!node_run(node, argv("true"), deadline_in(ASK_MS), NULL, &silent))
+			if (!node_run(node, argv("true"), deadline_in(ASK_MS), NULL, NO_ERR))
 				err->code = ERR_KUBE;
 			err_in(err, "the API server is not ready");
-			return hint_at_log(&api, ctx, err);
+			return service_hint_log(&api, more, err);
 		}
 		if (probe_pause(node, POLL_MS, err))
 			return -1;
 	}
-	return 0;
-}
-
-int step_wait_apiserver(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			struct err *err)
-{
-	struct play_node *self = play_node(ctx, node);
-
-	if (wait_ready(node, ctx, deadline, err))
-		return -1;
 	if (!self->api_ready_at)
 		self->api_ready_at = now_ms();
 	return 0;

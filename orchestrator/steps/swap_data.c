@@ -42,10 +42,10 @@ struct member_found {
 static int find_member(struct node *node, const struct member_paths *at, uint64_t deadline,
 		       struct member_found *out, struct err *err)
 {
-	const char *const paths[] = { at->old_dir, at->old, at->staged, at->live };
 	bool there[4];
 
-	if (probe_exist(node, paths, 4, deadline, there, err))
+	if (probe_exist(node, argv(at->old_dir, at->old, at->staged, at->live), 4, deadline, there,
+			err))
 		return -1;
 	*out = (struct member_found){ there[0], there[1], there[2], there[3],
 				      .stray = there[1] && there[2] && there[3] };
@@ -79,24 +79,6 @@ static int move_stray_aside(struct node *node, const struct member_paths *at, ui
 	return 0;
 }
 
-static int swap_member_in(struct node *node, const struct member_paths *at, uint64_t deadline,
-			  struct err *err)
-{
-	struct member_found found;
-
-	if (find_member(node, at, deadline, &found, err))
-		return -1;
-	if (!found.staged) /* the new data is already in place */
-		return 0;
-	if (found.stray && move_stray_aside(node, at, deadline, err))
-		return -1;
-	if (node_run(node, argv("install", "-d", "-m", "0700", at->old_dir), deadline, NULL, err))
-		return -1;
-	if (found.live && !found.stray && node_move(node, at->live, at->old, deadline, err))
-		return -1;
-	return node_move(node, at->staged, at->live, deadline, err);
-}
-
 static int swap_member_out(struct node *node, const struct member_paths *at, uint64_t deadline,
 			   struct err *err)
 {
@@ -106,11 +88,9 @@ static int swap_member_out(struct node *node, const struct member_paths *at, uin
 		return -1;
 	if (!found.old_dir) /* nothing was swapped */
 		return 0;
-	if (found.stray && move_stray_aside(node, at, deadline, err))
-		return -1;
-	if (!found.staged && found.live && node_move(node, at->live, at->staged, deadline, err))
-		return -1;
-	if (found.old && node_move(node, at->old, at->live, deadline, err))
+	if ((found.stray && move_stray_aside(node, at, deadline, err)) ||
+	    (!found.staged && found.live && node_move(node, at->live, at->staged, deadline, err)) ||
+	    (found.old && node_move(node, at->old, at->live, deadline, err)))
 		return -1;
 	return node_try(node, argv("rmdir", at->old_dir), deadline, NULL, NULL, err);
 }
@@ -143,10 +123,9 @@ static int swap_wal_in(struct node *node, const struct play_ctx *ctx, const char
 	scoped(mem) char *staged = path_new_data(ctx, dir, NULL);
 	scoped(mem) char *old = path_beside(ctx->run, dir, "before", NULL);
 	scoped(mem) char *mark = path_beside(ctx->run, dir, "before", SWAP_MARK);
-	const char *const paths[] = { staged, mark };
 	bool there[2];
 
-	if (probe_exist(node, paths, 2, deadline, there, err))
+	if (probe_exist(node, argv(staged, mark), 2, deadline, there, err))
 		return -1;
 	if (!there[0] && !there[1]) /* there is no new WAL: the live one stays */
 		return 0;
@@ -168,10 +147,9 @@ static int swap_wal_out(struct node *node, const struct play_ctx *ctx, const cha
 	scoped(mem) char *staged = path_new_data(ctx, dir, NULL);
 	scoped(mem) char *old = path_beside(ctx->run, dir, "before", NULL);
 	scoped(mem) char *mark = path_beside(ctx->run, dir, "before", SWAP_MARK);
-	const char *const paths[] = { old, mark };
 	bool there[2];
 
-	if (probe_exist(node, paths, 2, deadline, there, err))
+	if (probe_exist(node, argv(old, mark), 2, deadline, there, err))
 		return -1;
 	if (!there[0])
 		return 0;
@@ -205,10 +183,9 @@ int swap_data_is_undone(struct node *node, const struct play_ctx *ctx, uint64_t 
 	const char *wal = member->wal_dir ? member->wal_dir : member->data_dir;
 	scoped(mem) char *old = path_beside(ctx->run, member->data_dir, "before", NULL);
 	scoped(mem) char *wal_old = path_beside(ctx->run, wal, "before", NULL);
-	const char *const paths[] = { old, wal_old };
 	bool there[2];
 
-	if (probe_exist(node, paths, 2, deadline, there, err))
+	if (probe_exist(node, argv(old, wal_old), 2, deadline, there, err))
 		return -1;
 	*undone = !there[0] && !there[1];
 	return 0;
@@ -230,10 +207,18 @@ int swap_data_in(struct node *node, const struct play_ctx *ctx, uint64_t deadlin
 {
 	const char *wal_dir = play_node(ctx, node)->member->wal_dir;
 	scoped(member_paths) struct member_paths at = member_paths(ctx, node);
+	struct member_found found;
 
-	if (wal_dir && swap_wal_in(node, ctx, wal_dir, deadline, err))
+	if ((wal_dir && swap_wal_in(node, ctx, wal_dir, deadline, err)) ||
+	    find_member(node, &at, deadline, &found, err))
 		return -1;
-	return swap_member_in(node, &at, deadline, err);
+	if (!found.staged) /* the new data is already in place */
+		return 0;
+	if ((found.stray && move_stray_aside(node, &at, deadline, err)) ||
+	    node_run(node, argv("install", "-d", "-m", "0700", at.old_dir), deadline, NULL, err) ||
+	    (found.live && !found.stray && node_move(node, at.live, at.old, deadline, err)))
+		return -1;
+	return node_move(node, at.staged, at.live, deadline, err);
 }
 
 int swap_data_out(struct node *node, const struct play_ctx *ctx, uint64_t deadline, struct err *err)
@@ -246,11 +231,8 @@ int swap_data_out(struct node *node, const struct play_ctx *ctx, uint64_t deadli
 	return wal_dir ? swap_wal_out(node, ctx, wal_dir, deadline, err) : 0;
 }
 
-typedef int swap_fn(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		    struct err *err);
-
 /* Swaps while no etcd runs; begins again when kubelet has started one meanwhile. */
-static int swap_stopped(struct node *node, const struct play_ctx *ctx, swap_fn *swap,
+static int swap_stopped(struct node *node, const struct play_ctx *ctx, step_fn *swap,
 			uint64_t deadline, struct err *err)
 {
 	for (int more = 2;; more--) {

@@ -35,6 +35,4 @@ int swap_data_has_stray(struct node *node, const struct play_ctx *ctx, uint64_t 
 			bool *stray, struct err *err);
 
 /* Swap in and out.  The caller has made sure that no etcd runs.  -1: REMOTE, SSH, TIMEOUT. */
-int swap_data_in(struct node *node, const struct play_ctx *ctx, uint64_t deadline, struct err *err);
-int swap_data_out(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		  struct err *err);
+step_fn swap_data_in, swap_data_out;

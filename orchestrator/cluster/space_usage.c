@@ -1,6 +1,7 @@
 #include "cluster/space_usage.h"
 
 #include "etcd/etcd_records.h"
+#include "kube/object_counts.h"
 #include "steps/step.h"
 
 #include <stdio.h>
@@ -13,50 +14,24 @@ enum {
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789.-"
 
-struct total {
-	uint64_t count, bytes;
-};
-
-/* Totals by resource, or by resource and namespace.  The last one takes what does not fit. */
-struct totals {
-	struct object_places places;
-	struct total *list;
-};
-
 struct survey {
 	const struct member *member;
 	const char *prefix;
 	uint64_t deadline;
 	uint64_t stride, seen; /* the value of every stride-th key is read */
 	uint64_t live;
-	struct totals resources, namespaces;
+	struct object_table resources, namespaces;
 };
 
-static struct totals totals_new(struct arena *arena)
+/* The largest row of that resource, or with NULL of any.  NULL: there is none. */
+static const struct object_count *find_largest(const struct object_table *t, const char *resource)
 {
-	return (struct totals){ object_places_new(arena, PLACES_MAX),
-				arena_alloc(arena, (PLACES_MAX + 1) * sizeof(struct total)) };
-}
+	const struct object_count *largest = NULL;
 
-static void totals_add(struct totals *totals, const char *resource, struct bolt_slice namespace_,
-		       uint64_t bytes)
-{
-	struct total *total =
-		&totals->list[object_places_number(&totals->places, resource, namespace_)];
-
-	total->count++;
-	total->bytes += bytes;
-}
-
-/* The largest place of that resource, or with NULL of any.  PLACES_MAX: there is none. */
-static size_t totals_largest(const struct totals *totals, const char *resource)
-{
-	size_t largest = PLACES_MAX;
-
-	for (size_t i = 0; i < totals->places.count; i++)
-		if ((!resource || text_same(totals->places.list[i].resource, resource)) &&
-		    (largest == PLACES_MAX || totals->list[i].bytes > totals->list[largest].bytes))
-			largest = i;
+	for (const struct object_count *row = t->rows; row < t->rows + t->places.count; row++)
+		if ((!resource || text_same(row->resource, resource)) &&
+		    (!largest || row->bytes > largest->bytes))
+			largest = row;
 	return largest;
 }
 
@@ -71,8 +46,8 @@ static void add_record(struct survey *s, const struct etcd_record *record)
 	if (resource[strspn(resource, NAME_CHARACTERS)]) /* it goes into a command line */
 		resource[0] = '\0';
 	s->live += bytes;
-	totals_add(&s->resources, resource, bolt_text(""), bytes);
-	totals_add(&s->namespaces, resource, name.namespace_, bytes);
+	object_table_add(&s->resources, resource, bolt_text(""), bytes);
+	object_table_add(&s->namespaces, resource, name.namespace_, bytes);
 }
 
 /* etcd tells the size of a value only by sending it. */
@@ -116,25 +91,21 @@ static int survey_member(struct node *node, void *arg, struct err *err)
 
 static void name_largest(const struct survey *s, struct space_usage *out)
 {
-	const size_t largest = totals_largest(&s->resources, NULL);
+	const struct object_count *total = find_largest(&s->resources, NULL);
 
-	if (largest == PLACES_MAX)
+	if (!total)
 		return;
-	const char *resource = s->resources.places.list[largest].resource;
-	const size_t place = totals_largest(&s->namespaces, resource);
-	const char *namespace_ =
-		place < PLACES_MAX ? s->namespaces.places.list[place].namespace_ : "";
-	struct total total = s->resources.list[largest];
+	const struct object_count *place = find_largest(&s->namespaces, total->resource);
 
-	snprintf(out->resource, sizeof(out->resource), "%s", resource);
-	out->namespaced = *resource && *namespace_;
-	if (out->namespaced && s->namespaces.list[place].bytes * 2 > total.bytes &&
-	    !namespace_[strspn(namespace_, NAME_CHARACTERS)]) {
-		snprintf(out->namespace_, sizeof(out->namespace_), "%s", namespace_);
-		total = s->namespaces.list[place];
+	snprintf(out->resource, sizeof(out->resource), "%s", total->resource);
+	out->namespaced = *total->resource && place && *place->namespace_;
+	if (out->namespaced && place->bytes * 2 > total->bytes &&
+	    !place->namespace_[strspn(place->namespace_, NAME_CHARACTERS)]) {
+		snprintf(out->namespace_, sizeof(out->namespace_), "%s", place->namespace_);
+		total = place;
 	}
-	out->count = total.count;
-	out->bytes = total.bytes;
+	out->count = total->count;
+	out->bytes = total->bytes;
 }
 
 static uint64_t lower(uint64_t a, uint64_t b)
@@ -168,8 +139,8 @@ int space_usage_read(const struct discovery *d, uint64_t deadline, struct space_
 			    .prefix = discover_key_prefix(d),
 			    .deadline = deadline,
 			    .stride = fullest->db_in_use / SAMPLE_BYTES + 1,
-			    .resources = totals_new(arena),
-			    .namespaces = totals_new(arena) };
+			    .resources = object_table_new(arena, PLACES_MAX),
+			    .namespaces = object_table_new(arena, PLACES_MAX) };
 	const uint64_t in_use = lower(fullest->db_in_use, fullest->db_size);
 	const int failed = fleet_run_on(d->fleet, index, survey_member, &s, err);
 

@@ -3,14 +3,6 @@
 #include "base/base64.h"
 #include "base/digest.h"
 
-static bool can_list(const struct tree *resource)
-{
-	for (const struct tree *at = tree_first(resource, "verbs"); at; at = at->next)
-		if (text_same(tree_text(at), "list"))
-			return true;
-	return false;
-}
-
 /*
  * Whether an earlier version of the group had this resource.  The group that is being read is at
  * the end of the list.
@@ -38,7 +30,7 @@ static int read_version(struct kube *client, struct arena *arena, const char *gr
 		return -1;
 	for (const struct tree *at = tree_first(top, "resources"); at; at = at->next) {
 		const char *name = tree_string(at, "name");
-		if (!name || strchr(name, '/') || !can_list(at) ||
+		if (!name || strchr(name, '/') || !tree_find(tree_get(at, "verbs"), NULL, "list") ||
 		    out->count == API_RESOURCES_MAX || has_resource(out, group, name))
 			continue;
 		out->list[out->count++] = (struct api_resource){
@@ -213,6 +205,6 @@ int api_resources_count(struct kube *client, const struct api_resource *resource
 		return err_set(err, ERR_KUBE,
 			       "%s: the API server did not report the number of objects",
 			       resource->path);
-	*count = (items ? tree_count(items) : 0) + more;
+	*count = tree_count(items) + more;
 	return 0;
 }

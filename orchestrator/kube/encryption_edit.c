@@ -6,20 +6,17 @@
 
 #define FLAG "--encryption-provider-config"
 
+/* Errors are dropped here and in rewrite(), because they may quote a key. */
 static const struct tree *parse(struct arena *arena, const char *text)
 {
-	struct err unquoted = ERR_INIT; /* it may quote a key */
-
-	return yaml_parse(arena, text, strlen(text), MANIFEST_MAX, &unquoted);
+	return yaml_parse(arena, text, strlen(text), MANIFEST_MAX, NO_ERR);
 }
 
 static const char *rewrite(struct arena *arena, const char *text, const struct tree *changed)
 {
 	scoped(buf) struct buf out = BUF_SECRET(MANIFEST_MAX);
-	struct err unquoted = ERR_INIT;
 
-	return yaml_update(text, changed, &out, &unquoted) ? NULL
-							   : arena_strdup(arena, buf_str(&out));
+	return yaml_update(text, changed, &out, NO_ERR) ? NULL : arena_strdup(arena, buf_str(&out));
 }
 
 /* The list under that key, to be changed; NULL: there is none. */
@@ -35,11 +32,7 @@ static struct tree *list_at(const struct tree *map, const char *key)
 static const struct tree *find_item(const struct tree *map, const char *list, const char *key,
 				    const char *value)
 {
-	const struct tree *at = tree_first(map, list);
-
-	while (at && !text_same(tree_string(at, key), value))
-		at = at->next;
-	return at;
+	return tree_find(tree_get(map, list), key, value);
 }
 
 static bool provider_has_key(const struct tree *provider, const char *name)
@@ -130,12 +123,10 @@ const char *encryption_add_flags(struct arena *arena, const char *own, const cha
 	if (!from || !words || !mounts || !volumes)
 		return NULL;
 	for (const struct tree *at = flags.words->first; at; at = at->next)
-		if (at->text && strncmp(at->text, FLAG, strlen(FLAG)) == 0)
-			tree_add(words,
-				 tree_new_string(arena, text_same(at->text, FLAG) && at->next
-								? arena_printf(arena, FLAG "=%s",
-									       at->next->text)
-								: at->text));
+		if (text_same(at->text, FLAG) && at->next)
+			tree_addf(arena, words, FLAG "=%s", at->next->text);
+		else if (at->text && strncmp(at->text, FLAG, strlen(FLAG)) == 0)
+			tree_add(words, tree_new_string(arena, at->text));
 	for (const struct tree *at = tree_first(from, "volumeMounts"); at; at = at->next) {
 		const char *name = tree_string(at, "name");
 		if (find_item(to, "volumeMounts", "mountPath", tree_string(at, "mountPath")))

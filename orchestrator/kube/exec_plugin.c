@@ -48,7 +48,7 @@ static const char *const *make_environment(struct arena *arena, const struct kub
 
 	tree_set_string(arena, map, "kind", "ExecCredential");
 	tree_set_string(arena, map, "apiVersion", tree_string(c->exec, "apiVersion"));
-	if (text_same(tree_string(c->exec, "provideClusterInfo"), "true"))
+	if (tree_is_true(c->exec, "provideClusterInfo"))
 		tree_set(arena, spec, "cluster", describe_cluster(arena, c));
 	tree_set_bool(arena, spec, "interactive", interactive);
 	tree_set(arena, map, "spec", spec);
@@ -64,40 +64,37 @@ static const char *const *make_environment(struct arena *arena, const struct kub
 	return child_environment(arena, changes);
 }
 
-static int read_answer(const char *text, size_t len, struct kubeconfig *c, struct err *err)
+static int read_answer(struct arena *secret, const struct buf *text, struct kubeconfig *c,
+		       struct err *err)
 {
-	struct arena *arena = arena_new();
-	const struct tree *answer = json_parse(arena, text, len, ANSWER_MAX, NO_ERR);
+	const struct tree *answer =
+		json_parse(secret, buf_str(text), text->len, ANSWER_MAX, NO_ERR);
 	const struct tree *status = tree_get(answer, "status");
 	const char *version = tree_string(answer, "apiVersion");
 	const char *token = tree_string(status, "token");
 	const char *cert = tree_string(status, "clientCertificateData");
 	const char *key = tree_string(status, "clientKeyData");
-	int failed = 0;
 
 	if (!version || strcmp(version, tree_string(c->exec, "apiVersion")) != 0)
-		failed = err_set(err, ERR_CONFIG,
-				 "the plugin did not print an ExecCredential with apiVersion %s",
-				 tree_string(c->exec, "apiVersion"));
-	else if ((!token || !*token) && (!cert || !*cert || !key || !*key))
-		failed = err_set(err, ERR_CONFIG,
-				 "the plugin returned neither a token nor a client certificate "
-				 "with its key");
-	if (!failed) {
-		buf_adds(&c->token, token ? token : "");
-		buf_adds(&c->cert, cert && key ? cert : "");
-		buf_adds(&c->key, cert && key ? key : "");
-	}
-	arena_wipe(arena);
-	return failed;
+		return err_set(err, ERR_CONFIG,
+			       "the plugin did not print an ExecCredential with apiVersion %s",
+			       tree_string(c->exec, "apiVersion"));
+	if ((!token || !*token) && (!cert || !*cert || !key || !*key))
+		return err_set(err, ERR_CONFIG,
+			       "the plugin returned neither a token nor a client certificate "
+			       "with its key");
+	buf_adds(&c->token, token ? token : "");
+	buf_adds(&c->cert, cert && key ? cert : "");
+	buf_adds(&c->key, cert && key ? key : "");
+	return 0;
 }
 
-static int run_program(const char *const argv[], const char *const *env, bool interactive,
+static int run_program(struct arena *secret, const char *const argv[], bool interactive,
 		       int cancel_fd, struct kubeconfig *c, struct err *err)
 {
 	scoped(buf) struct buf out = BUF_SECRET(ANSWER_MAX);
 	const struct proc_request request = { .argv = argv,
-					      .env = env,
+					      .env = make_environment(secret, c, interactive),
 					      .input_fd = interactive ? STDIN_FILENO : -1,
 					      .deadline = deadline_in(LOGIN_MS),
 					      .cancel_fd = cancel_fd,
@@ -108,7 +105,7 @@ static int run_program(const char *const argv[], const char *const *env, bool in
 		return -1;
 	if (status) /* the plugin has printed its own error */
 		return err_set(err, ERR_CONFIG, "exit status %d", status);
-	return read_answer(buf_str(&out), out.len, c, err);
+	return read_answer(secret, &out, c, err);
 }
 
 static int not_installed(const struct kubeconfig *c, const char *command, struct err *err)
@@ -156,8 +153,7 @@ int exec_plugin_login(struct kubeconfig *c, int cancel_fd, struct err *err)
 	for (const struct tree *at = args ? args->first : NULL; at; at = at->next)
 		argv[n++] = tree_text(at) ? tree_text(at) : "";
 	argv[n] = NULL;
-	int failed = run_program(argv, make_environment(arena, c, interactive), interactive,
-				 cancel_fd, c, err);
-	arena_wipe(arena); /* the environment may have secrets */
+	int failed = run_program(arena, argv, interactive, cancel_fd, c, err);
+	arena_wipe(arena); /* the environment and the answer have secrets */
 	return failed ? err_in(err, "user \"%s\" logs in with %s", c->user, command) : 0;
 }

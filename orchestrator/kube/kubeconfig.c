@@ -107,7 +107,8 @@ static int use_service_account(struct files *files, struct err *err)
  * that is missing but not needed is an empty one.
  */
 static const struct tree *find_entry(const struct files *files, const char *list, const char *inner,
-				     const char *name, bool needed, size_t *file, struct err *err)
+				     const char *name, bool needed, const char **file,
+				     struct err *err)
 {
 	static const struct tree none = { .kind = TREE_NULL };
 	const struct tree *found = NULL;
@@ -121,7 +122,7 @@ static const struct tree *find_entry(const struct files *files, const char *list
 					files->paths[i], inner, name);
 				return NULL;
 			}
-			*file = i;
+			*file = files->paths[i];
 			found = tree_get(at, inner) ? tree_get(at, inner) : &none;
 		}
 	}
@@ -159,25 +160,20 @@ static int decode_base64_lines(const char *text, struct buf *out)
 }
 
 /* From the base64 under data_key, or else the file under path_key.  Neither: `out` stays empty. */
-static int read_secret(const struct files *files, size_t file, const struct tree *map,
-		       const char *data_key, const char *path_key, struct buf *out, struct err *err)
+static int read_secret(const char *file, const struct tree *map, const char *data_key,
+		       const char *path_key, struct buf *out, struct err *err)
 {
 	const char *data = data_key ? find_text(map, data_key) : NULL;
 	const char *path = find_text(map, path_key);
-	const char *slash = strrchr(files->paths[file], '/');
+	const char *slash = strrchr(file, '/');
 
-	if (data) {
-		if (decode_base64_lines(data, out))
-			return err_set(err, ERR_CONFIG, "%s: %s is not valid base64",
-				       files->paths[file], data_key);
-		return 0;
-	}
-	if (!path)
+	if (data && decode_base64_lines(data, out))
+		return err_set(err, ERR_CONFIG, "%s: %s is not valid base64", file, data_key);
+	if (data || !path)
 		return 0;
 	scoped(mem) char *resolved =
 		path[0] == '/' || !slash ? mem_strdup(path)
-					 : mem_printf("%.*s/%s", (int)(slash - files->paths[file]),
-						      files->paths[file], path);
+					 : mem_printf("%.*s/%s", (int)(slash - file), file, path);
 	if (read_file(resolved, out, err))
 		return -1;
 	return strspn(buf_str(out), " \t\r\n") < out->len
@@ -200,7 +196,7 @@ static int read_context(struct files *files, const struct kube_settings *setting
 	const char *context =
 		settings->context && *settings->context ? settings->context : find_current(files);
 	enum err_cause cause = CAUSE_NONE;
-	size_t file = 0;
+	const char *file;
 
 	if (!context && (!settings->kubeconfig || !*settings->kubeconfig)) {
 		if (use_service_account(files, err))
@@ -253,7 +249,7 @@ static int read_server(const struct tree *map, struct kubeconfig *c, struct err 
 
 static int read_cluster(const struct files *files, struct kubeconfig *c, struct err *err)
 {
-	size_t file = 0;
+	const char *file = files->paths[0];
 	const struct tree *map =
 		find_entry(files, "clusters", "cluster", c->cluster, true, &file, err);
 	const char *skip = find_text(map, "insecure-skip-tls-verify");
@@ -268,8 +264,8 @@ static int read_cluster(const struct files *files, struct kubeconfig *c, struct 
 	/* YAML has several spellings, and templates often write True. */
 	c->skip_verify = skip && (strcasecmp(skip, "true") == 0 || strcasecmp(skip, "yes") == 0 ||
 				  strcasecmp(skip, "on") == 0);
-	if (read_secret(files, file, map, "certificate-authority-data", "certificate-authority",
-			&c->ca, err))
+	if (read_secret(file, map, "certificate-authority-data", "certificate-authority", &c->ca,
+			err))
 		return -1;
 	if (!c->skip_verify || !c->ca.len)
 		return 0;
@@ -280,14 +276,13 @@ static int read_cluster(const struct files *files, struct kubeconfig *c, struct 
 }
 
 /* tokenFile wins because it gets rotated.  The inline token is the fallback. */
-static int read_token(const struct files *files, size_t file, const struct tree *map,
-		      struct kubeconfig *c, struct err *err)
+static int read_token(const char *file, const struct tree *map, struct kubeconfig *c,
+		      struct err *err)
 {
 	const char *token = find_text(map, "token");
 	struct err file_err = ERR_INIT;
 
-	if (!read_secret(files, file, map, NULL, "tokenFile", &c->token, &file_err) &&
-	    c->token.len) {
+	if (!read_secret(file, map, NULL, "tokenFile", &c->token, &file_err) && c->token.len) {
 		buf_trim(&c->token);
 		return 0;
 	}
@@ -350,31 +345,30 @@ static int read_auth_provider(const struct tree *provider, struct kubeconfig *c,
 static int read_user(const struct files *files, const struct kube_settings *settings,
 		     struct kubeconfig *c, struct err *err)
 {
-	size_t file = 0;
+	const char *file = files->paths[0];
 	/* Credentials are never sent without TLS, so `kubectl proxy` needs no user entry. */
 	const struct tree *map =
 		find_entry(files, "users", "user", c->user, c->tls && *c->user, &file, err);
 
-	if (!map || impersonate_headers(c->arena, map, settings, &c->act_as, err))
-		return -1;
-	if (read_secret(files, file, map, "client-certificate-data", "client-certificate", &c->cert,
+	if (!map || impersonate_headers(c->arena, map, settings, &c->act_as, err) ||
+	    read_secret(file, map, "client-certificate-data", "client-certificate", &c->cert,
 			err) ||
-	    read_secret(files, file, map, "client-key-data", "client-key", &c->key, err))
+	    read_secret(file, map, "client-key-data", "client-key", &c->key, err))
 		return -1;
 	if (c->cert.len && !c->key.len)
 		return err_set(err, ERR_CONFIG,
 			       "user \"%s\" has a client certificate without its "
 			       "key",
 			       c->user);
-	if (read_token(files, file, map, c, err) || read_password(map, c, err))
+	if (read_token(file, map, c, err) || read_password(map, c, err))
 		return -1;
 	if (is_set(map, "auth-provider") &&
 	    read_auth_provider(tree_get(map, "auth-provider"), c, err))
 		return -1;
 	if (c->tls && is_set(map, "exec") && !c->token.len && !c->password.len && !c->cert.len)
 		c->exec = tree_get(map, "exec");
-	const char *path = files->paths[file], *slash = strrchr(path, '/');
-	c->exec_dir = arena_strndup(c->arena, path, slash ? (size_t)(slash + 1 - path) : 0);
+	const char *slash = strrchr(file, '/');
+	c->exec_dir = arena_strndup(c->arena, file, slash ? (size_t)(slash + 1 - file) : 0);
 	return 0;
 }
 

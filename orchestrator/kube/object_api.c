@@ -4,6 +4,7 @@
 #include "kube/stored_object.h"
 
 #include <ctype.h>
+#include <stdio.h>
 
 enum { REQUEST_MS = 60 * 1000, BODY_MAX = 4 * KUBE_STORED_MAX }; /* a webhook has 30 s at most */
 
@@ -12,15 +13,11 @@ static const char *escaped(struct arena *arena, const char *text)
 {
 	char *out = arena_alloc(arena, 3 * strlen(text) + 1), *at = out;
 
-	for (const unsigned char *c = (const unsigned char *)text; *c; c++) {
-		if (isalnum(*c) || strchr(".-:", *c)) {
+	for (const unsigned char *c = (const unsigned char *)text; *c; c++)
+		if (isalnum(*c) || strchr(".-:", *c))
 			*at++ = (char)*c;
-			continue;
-		}
-		*at++ = '%';
-		*at++ = "0123456789ABCDEF"[*c >> 4];
-		*at++ = "0123456789ABCDEF"[*c & 15];
-	}
+		else
+			at += snprintf(at, 4, "%%%02X", *c);
 	return out;
 }
 

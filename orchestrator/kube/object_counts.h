@@ -20,6 +20,16 @@ struct object_count {
 	uint64_t bytes; /* of keys, values and what etcd stores with them */
 };
 
+/* One row for each place, in the arena; rows[max] takes what does not fit.  Release `places`. */
+struct object_table {
+	struct object_places places;
+	struct object_count *rows;
+};
+
+struct object_table object_table_new(struct arena *arena, size_t max);
+void object_table_add(struct object_table *table, const char *resource,
+		      struct bolt_slice namespace_, uint64_t bytes);
+
 struct object_large {
 	const char *key; /* at most OBJECT_KEY_SHOWN bytes */
 	uint64_t bytes;

@@ -11,12 +11,11 @@ enum { ASK_MS = 2000, POLL_MS = 200 };
 static void *ask_until_ready(void *arg)
 {
 	struct ready_watch *watch = arg;
-	struct err err = ERR_INIT;
 
-	while (!watch->ready_at && !file_wait_cancel(watch->cancel[0], POLL_MS, &err)) {
+	while (!watch->ready_at && !file_wait_cancel(watch->cancel[0], POLL_MS, NO_ERR)) {
 		scoped(http_answer) struct http_answer answer = { 0 };
 		/* 401, 403: it is up, but does not show /readyz to this user */
-		if (!kube_do(watch->kube, "/readyz", NULL, deadline_in(ASK_MS), &answer, &err) &&
+		if (!kube_do(watch->kube, "/readyz", NULL, deadline_in(ASK_MS), &answer, NO_ERR) &&
 		    (answer.status == 200 || answer.status == 401 || answer.status == 403))
 			watch->ready_at = now_ms();
 	}

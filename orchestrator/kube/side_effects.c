@@ -101,28 +101,22 @@ static int find_prefix(void *arg, const struct bolt_entry *entry, struct err *er
 	return entry->level == 1 && !etcd_kv_read(entry, &kv) && object_prefix_of(kv.key, arg);
 }
 
-/* See server/storage/schema/membership.go in etcd 3.5 to 3.7. */
-static void read_version(struct side_effects *out, const struct bolt_entry *entry)
-{
-	if (!bolt_is(entry->key, "clusterVersion") || !entry->value.len ||
-	    entry->value.len >= sizeof(out->version))
-		return;
-	memcpy(out->version, entry->value.data, entry->value.len);
-	out->version[entry->value.len] = '\0';
-}
-
 /*
- * {"target-version":"3.6.0","enabled":true} (server/etcdserver/version/downgrade.go).  Ignored if
- * it does not parse.
+ * See server/storage/schema/membership.go in etcd 3.5 to 3.7.  A downgrade is
+ * {"target-version":"3.6.0","enabled":true} (server/etcdserver/version/downgrade.go), and is
+ * ignored if it does not parse.
  */
-static void read_downgrade(struct reading *r, const struct bolt_entry *entry)
+static void read_versions(struct reading *r, const struct bolt_entry *entry)
 {
-	const struct tree *map = bolt_is(entry->key, "downgrade")
-					 ? json_parse(r->arena, (const char *)entry->value.data,
-						      entry->value.len, DOWNGRADE_MAX, NO_ERR)
-					 : NULL;
-	const char *target = tree_string(map, "target-version");
+	const char *value = (const char *)entry->value.data;
+	const size_t len = entry->value.len;
 
+	if (bolt_is(entry->key, "clusterVersion") && len && len < sizeof(r->out->version))
+		snprintf(r->out->version, sizeof(r->out->version), "%.*s", (int)len, value);
+	if (!bolt_is(entry->key, "downgrade"))
+		return;
+	const struct tree *map = json_parse(r->arena, value, len, DOWNGRADE_MAX, NO_ERR);
+	const char *target = tree_string(map, "target-version");
 	if (target && tree_is_true(map, "enabled"))
 		snprintf(r->out->downgrade, sizeof(r->out->downgrade), "%s", target);
 }
@@ -139,10 +133,8 @@ static int visit_entry(void *arg, const struct bolt_entry *entry, struct err *er
 		return etcd_db_add_alarm(&r->info, entry, err);
 	if (bolt_is(entry->bucket, "auth"))
 		return etcd_db_add_auth(&r->info, entry, err);
-	if (bolt_is(entry->bucket, "cluster")) {
-		read_version(r->out, entry);
-		read_downgrade(r, entry);
-	}
+	if (bolt_is(entry->bucket, "cluster"))
+		read_versions(r, entry);
 	r->out->leases += bolt_is(entry->bucket, "lease");
 	return 0;
 }

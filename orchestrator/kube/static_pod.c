@@ -27,14 +27,6 @@ bool static_pod_has_container(const struct tree *pod, const char *container)
 	return find_container(pod, container) != NULL;
 }
 
-static const struct tree *find_host_path(const struct pod *pod, const char *volume)
-{
-	for (const struct tree *at = tree_first(pod->spec, "volumes"); volume && at; at = at->next)
-		if (text_same(tree_string(at, "name"), volume))
-			return tree_at(at, "hostPath", "path", NULL);
-	return NULL;
-}
-
 /* Whether a path is `dir` or below it; both from settings_clean_path(). */
 static bool is_below(const char *path, const char *dir)
 {
@@ -65,7 +57,7 @@ static int resolve_path(const struct settings *settings, const char *given, cons
 			struct err *err)
 {
 	const struct pod *pod = settings->view;
-	const char *mount = NULL, *sub = NULL, *host = NULL, *path, *rest;
+	const char *mount = NULL, *path, *rest;
 
 	if (static_pod_check_value(given, err))
 		return -1;
@@ -74,10 +66,9 @@ static int resolve_path(const struct settings *settings, const char *given, cons
 		return err_set(err, ERR_CONFIG,
 			       "\"%s\" is not an absolute path, or contains \"..\"", given);
 	const struct tree *best = find_mount(pod, path, &mount);
-	if (best) {
-		host = tree_text(find_host_path(pod, tree_string(best, "name")));
-		sub = tree_string(best, "subPath");
-	}
+	const char *name = tree_string(best, "name"), *sub = tree_string(best, "subPath");
+	const struct tree *volume = tree_find(tree_get(pod->spec, "volumes"), "name", name);
+	const char *host = best && name ? tree_string(tree_get(volume, "hostPath"), "path") : NULL;
 	if (!host)
 		return err_set(err, ERR_CONFIG, "%s is not on a hostPath volume of the pod", path);
 	if (tree_get(best, "subPathExpr") || (sub && sub[0] == '/'))
@@ -122,8 +113,7 @@ struct settings static_pod_settings(struct arena *arena, const struct tree *tree
 	for (const struct tree *at = tree_first(pod->container, "env"); at; at = at->next) {
 		const char *key = tree_string(at, "name"), *value = tree_string(at, "value");
 		if (key && value)
-			tree_add(settings.variables,
-				 tree_new_string(arena, arena_printf(arena, "%s=%s", key, value)));
+			tree_addf(arena, settings.variables, "%s=%s", key, value);
 	}
 	add_volumes(pod, settings.needs);
 	return settings;

@@ -55,19 +55,14 @@ static struct tree *copy_tree(struct arena *arena, const struct tree *tree, bool
 							(is_crd && text_same(at->key, "status"))
 					      : text_same(at->key, "finalizers") ||
 							text_same(at->key, "conditions");
-		struct tree *child = arena_alloc(arena, sizeof(*child));
 		if (text_same(tree->key, "metadata")
 			    ? text_among(at->key, " deletionTimestamp deletionGracePeriodSeconds ")
 			    : tree->kind == TREE_LIST &&
 				      (is_deletion_finalizer(tree_text(at)) ||
 				       text_same(tree_string(at, "type"), "Terminating")))
 			continue;
-		*child = inner && at->first ? *copy_tree(arena, at, is_crd) : *at;
-		child->next = NULL;
-		if (at->key)
-			tree_set(arena, copy, at->key, child);
-		else
-			tree_add(copy, child);
+		tree_set_shared(arena, copy, at->key,
+				inner && at->first ? copy_tree(arena, at, is_crd) : at);
 	}
 	return copy;
 }

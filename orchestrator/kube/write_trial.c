@@ -38,9 +38,8 @@ static void hint_webhook(struct kube *client, struct arena *arena, const char *m
 		const char *path = arena_printf(
 			arena, "/apis/admissionregistration.k8s.io/v1/%swebhookconfigurations",
 			kinds[i]);
-		for (const struct tree *at = tree_first(
-			     kube_get(client, arena, path, deadline_in(ASK_MS), NO_ERR), "items");
-		     at; at = at->next)
+		const struct tree *all = kube_get(client, arena, path, deadline_in(ASK_MS), NO_ERR);
+		for (const struct tree *at = tree_first(all, "items"); at; at = at->next)
 			for (const struct tree *hook = tree_first(at, "webhooks"); hook;
 			     hook = hook->next) {
 				const char *name = tree_string(hook, "name"),

@@ -77,7 +77,7 @@ static int survey_member(struct node *node, void *arg, struct err *err)
 	if (!found->read || found->answers)
 		return 0;
 	if (look_at(&file, m->by_kubeadm && !survey->empty_will_do, err))
-		found->file_fault = arena_strdup(survey->d->hosts[node->index].arena, err->text);
+		found->file_fault = arena_strdup(found->arena, err->text);
 	found->file_revision = file.revision;
 	found->has_empty_file = file.revision && found->file_fault;
 	probe_wal_ids(node, wal, deadline_in(LOOK_MS), &member_id, &found->cluster_id,
@@ -247,10 +247,8 @@ static int find_files(struct node *node, void *arg, struct err *err)
 	scoped(mem) char *live = found->read ? path_database(m->data_dir) : NULL;
 	for (const char *at = buf_str(&list), *end; (end = strchr(at, '\n')) && count < FILES_MAX;
 	     at = end + 1) {
-		struct database_file file = { .node = node,
-					      .path = arena_strndup(
-						      survey->d->hosts[node->index].arena, at,
-						      (size_t)(end - at)) };
+		const char *path = arena_strndup(found->arena, at, (size_t)(end - at));
+		struct database_file file = { .node = node, .path = path };
 		struct err why = ERR_INIT;
 		/* of a member that answers, the status tells the revision */
 		const bool skips_live = found->file_fault || found->data_fault ||
@@ -295,10 +293,9 @@ void database_files_find_aside(const struct discovery *d,
 		     f < survey.files[i] + FILES_MAX && f->path; f++) {
 			if (text_same(f->path, live))
 				continue;
-			const char *line = arena_printf(
-				d->arena, "%s has revision %llu, written at %s", f->path,
-				(unsigned long long)f->revision, TIME_TEXT(f->written_at));
-			tree_add(out[i].all, tree_new_string(d->arena, line));
+			tree_addf(d->arena, out[i].all, "%s has revision %llu, written at %s",
+				  f->path, (unsigned long long)f->revision,
+				  TIME_TEXT(f->written_at));
 			if (f->revision > out[i].newest.revision)
 				out[i].newest = *f;
 		}

@@ -53,7 +53,7 @@ static int query_member(struct node *node, void *arg, struct err *err)
 {
 	struct survey *survey = arg;
 	struct host *found = &survey->d->hosts[node->index];
-	struct arena *arena = survey->d->hosts[node->index].arena;
+	struct arena *arena = found->arena;
 	const struct member *m = &survey->d->cluster.members[node->index];
 	uint64_t deadline = deadline_sooner(survey->end, MEMBER_MS);
 	struct etcd_status status;
@@ -233,14 +233,13 @@ static int survey_nodes(const struct discover_settings *settings, const struct m
 			struct discovery *d, struct cluster *where, uint64_t end, struct err *err)
 {
 	struct survey survey = { .d = d, .end = end };
-	struct err ignored[CLUSTER_MEMBERS_MAX];
 
 	struct cluster pods;
 
 	if (read_hosts(settings, inventory, d, where, &pods, end, err))
 		return -1;
 	survey.prefix = discover_known_prefix(d);
-	fleet_each(d->fleet, query_member, &survey, NULL, ignored, NULL, NULL);
+	fleet_run(d->fleet, query_member, &survey, NULL, NO_ERR);
 	set_cluster_info(d);
 	if (etcd_versions_check_supported(d, err))
 		return -1;
@@ -442,12 +441,11 @@ static int expect_no_leader(struct node *node, void *arg, struct err *err)
 {
 	const struct member *member = cluster_host(arg, node->index).member;
 	const uint64_t deadline = deadline_in(AGAIN_MS);
-	struct err why = ERR_INIT;
 	struct etcd_status status;
 	scoped(etcd_client) struct etcd_client *client =
-		member ? etcd_client_new(node, member, deadline, &why) : NULL;
+		member ? etcd_client_new(node, member, deadline, NO_ERR) : NULL;
 
-	if (client && !etcd_status(client, deadline, &status, &why) && status.leader)
+	if (client && !etcd_status(client, deadline, &status, NO_ERR) && status.leader)
 		return err_set(err, ERR_ETCD, "it has a leader again");
 	return 0;
 }

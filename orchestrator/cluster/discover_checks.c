@@ -77,16 +77,6 @@ static void note_missing(struct discovery *d, const struct etcd_member *m)
 		};
 }
 
-static void note_not_listed(struct discovery *d, const struct member *m, const char *lister)
-{
-	const char *text =
-		arena_printf(d->arena, "etcd on %s does not list %s as a member", lister, m->node);
-
-	if (!d->unlisted_member)
-		d->unlisted_member = text;
-	discover_warn(d, "%s", text);
-}
-
 void discover_match_list(struct discovery *d, struct etcd_members *list)
 {
 	for (struct etcd_member *m = list->list; m < list->list + list->count; m++)
@@ -123,9 +113,15 @@ void discover_compare_list(struct discovery *d, const struct etcd_members *list,
 		if (!is_here)
 			note_missing(d, &list->list[i]);
 	}
-	for (size_t k = 0; k < d->cluster.count; k++)
-		if (here[k].peer_url && !is_listed[k])
-			note_not_listed(d, &here[k], node);
+	for (size_t k = 0; k < d->cluster.count; k++) {
+		if (!here[k].peer_url || is_listed[k])
+			continue;
+		const char *text = arena_printf(d->arena, "etcd on %s does not list %s as a member",
+						node, here[k].node);
+		if (!d->unlisted_member)
+			d->unlisted_member = text;
+		discover_warn(d, "%s", text);
+	}
 }
 
 bool discover_is_listed(const struct discovery *d, const char *name)

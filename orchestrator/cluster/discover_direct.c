@@ -96,9 +96,7 @@ static int check_only_member(struct arena *arena, struct member own, const char 
 
 	while ((urls = strchr(urls, ','))) {
 		const char *url = first_url(arena, ++urls);
-		struct err silent = ERR_INIT;
-		if (!*url || strcmp(url, asked) == 0 ||
-		    ask_for_members(&own, url, &list, &silent) ||
+		if (!*url || strcmp(url, asked) == 0 || ask_for_members(&own, url, &list, NO_ERR) ||
 		    (list.count == 1 && list.list[0].id == only->id))
 			continue;
 		err_set(err, ERR_UNSAFE,
@@ -211,10 +209,9 @@ int discover_direct(const struct discover_settings *settings, struct discovery *
 	}
 	if (!err->code)
 		err_set(err, ERR_USAGE, "--endpoints is empty");
-	return err->hint[0]
-		       ? -1
-		       : err_hint(err,
-				  "if that member is down, list others with --endpoints URL,...");
+	if (err->hint[0])
+		return -1;
+	return err_hint(err, "if that member is down, list others with --endpoints URL,...");
 }
 
 int discover_direct_read(const struct discover_settings *settings, struct discovery *d,

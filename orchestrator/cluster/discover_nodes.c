@@ -135,9 +135,9 @@ static void add_apiserver_pods(const struct discover_settings *settings, bool ex
 							    &(struct cluster){ .count = 0 });
 		if (!node || has_node(where, node) || (external && local))
 			continue;
-		address = address ? address
-				  : kube_node_address(kube, arena, node, request_deadline(settings),
-						      NO_ERR);
+		if (!address)
+			address = kube_node_address(kube, arena, node, request_deadline(settings),
+						    NO_ERR);
 		const struct host_ref host = { .name = arena_strdup(strings, node),
 					       .address = arena_strdup(strings, address) };
 		if (address && external)
@@ -305,11 +305,10 @@ static bool has_etcd_manifest(const struct discovery *d, const char *name, const
 static const char *find_node_address(const struct discover_settings *settings, struct arena *arena,
 				     const struct member *m)
 {
-	struct err err = ERR_INIT;
-	scoped(kube) struct kube *kube = kube_new(settings->kube, &err);
+	scoped(kube) struct kube *kube = kube_new(settings->kube, NO_ERR);
 	scoped(mem) char *host = url_host(m->peer_url);
 	const char *address =
-		kube ? kube_node_address(kube, arena, m->name, request_deadline(settings), &err)
+		kube ? kube_node_address(kube, arena, m->name, request_deadline(settings), NO_ERR)
 		     : NULL;
 
 	return !text_is_address(host) || text_same(address, host) ? address : NULL;

@@ -43,7 +43,7 @@ static int read_pods(struct node *node, void *arg, struct err *err)
 {
 	const struct reading *r = arg;
 	struct host *found = &r->d->hosts[node->index];
-	struct arena *arena = r->d->hosts[node->index].arena;
+	struct arena *arena = found->arena;
 	const struct tree *api, *etcd;
 
 	if (node_ssh_open_asking(node, r->end, READ_MS, err))
@@ -125,12 +125,11 @@ static int read_unit(struct node *node, void *arg, struct err *err)
 			earlier = &r->earlier->members[i];
 	const char *url = r->servers ? r->servers : earlier ? earlier->client_url : NULL;
 	for (const char *rest = r->servers, *at; (at = next_url(&rest));) {
-		const char *one =
-			arena_strndup(r->d->hosts[node->index].arena, at, strcspn(at, ","));
+		const char *one = arena_strndup(found->arena, at, strcspn(at, ","));
 		url = names_host(one, m, false) ? one : url;
 	}
-	if (unit_find_member(node, url_port(url), earlier ? earlier->unit : NULL,
-			     r->d->hosts[node->index].arena, deadline, m, err) &&
+	if (unit_find_member(node, url_port(url), earlier ? earlier->unit : NULL, found->arena,
+			     deadline, m, err) &&
 	    /* a unit that was left behind on a control plane is of no concern */
 	    (err->code != ERR_CONFIG || !found->has_api || is_expected(r, node->index)))
 		return -1;

@@ -43,10 +43,9 @@ static const char *names_in_both(struct arena *arena, const char *one, const cha
 const char *encryption_keys_configured(const struct discovery *d)
 {
 	struct configs configs = { .d = d };
-	struct err errs[CLUSTER_MEMBERS_MAX];
 	const char *common = NULL;
 
-	fleet_each(d->fleet, read_config, &configs, NULL, errs, NULL, NULL);
+	fleet_run(d->fleet, read_config, &configs, NULL, NO_ERR);
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
 		const char *own = configs.names[i].list;
 		if (configs.known[i] && !configs.names[i].incomplete)

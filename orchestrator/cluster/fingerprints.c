@@ -46,24 +46,21 @@ static int read_bundle(struct node *node, const char *path, uint64_t deadline,
 	return 0;
 }
 
-/* Fingerprints only the first certificate of a bundle. */
-static int read_certificate(struct node *node, const char *path, uint64_t deadline, char out[65],
-			    struct err *err)
+/* Only a bundle's first certificate counts.  A key is hashed here: a node may lack sha256sum. */
+static int read_print(struct node *node, enum metadata_fingerprint which, const char *path,
+		      uint64_t deadline, char out[SHA256_TEXT], struct err *err)
 {
+	scoped(buf) struct buf text = BUF_SECRET(CERTIFICATE_MAX); /* it may be a private key */
 	char all[FINGERPRINTS_SIZE];
 
-	if (read_bundle(node, path, deadline, all, err))
-		return -1;
-	snprintf(out, SHA256_TEXT, "%.64s", all);
-	return 0;
-}
-
-/* Hashes locally, because the node may lack sha256sum.  The file may be a private key. */
-static int hash_key(struct node *node, const char *path, uint64_t deadline, char out[65],
-		    struct err *err)
-{
-	scoped(buf) struct buf text = BUF_SECRET(CERTIFICATE_MAX);
-
+	if (which == METADATA_CLUSTER_CA || which == METADATA_FRONT_PROXY_CA) {
+		if (read_bundle(node, path, deadline, all, err))
+			return -1;
+		snprintf(out, SHA256_TEXT, "%.64s", all);
+		return 0;
+	}
+	if (which == METADATA_ENCRYPTION && !node->ops->read) /* a job's image has no programs */
+		return node_sha256(node, path, deadline, out, err);
 	if (node_read(node, path, deadline, &text, err))
 		return -1;
 	digest_sha256_hex(buf_str(&text), text.len, out);
@@ -74,23 +71,16 @@ int pki_fingerprints_read(struct node *node, const struct host *found, uint64_t 
 			  struct pki_fingerprints *out, struct err *err)
 {
 	const struct apiserver *api = &found->api;
-	const struct {
-		const char *path;
-		int (*read)(struct node *node, const char *path, uint64_t deadline, char out[65],
-			    struct err *err);
-	} sources[METADATA_FINGERPRINTS] = {
-		[METADATA_CLUSTER_CA] = { api->ca_file, read_certificate },
-		[METADATA_FRONT_PROXY_CA] = { api->front_proxy_ca, read_certificate },
-		[METADATA_TOKEN_KEY] = { api->token_key, hash_key },
-		[METADATA_ENCRYPTION] = { api->encryption_config,
-					  /* a CronJob's image has no programs */
-					  node->ops->read ? hash_key : node_sha256 },
+	const char *const paths[METADATA_FINGERPRINTS] = {
+		[METADATA_CLUSTER_CA] = api->ca_file,
+		[METADATA_FRONT_PROXY_CA] = api->front_proxy_ca,
+		[METADATA_TOKEN_KEY] = api->token_key,
+		[METADATA_ENCRYPTION] = api->encryption_config,
 	};
 
 	*out = (struct pki_fingerprints){ .prints = { "" } };
 	for (size_t i = 0; found->has_api && i < METADATA_FINGERPRINTS; i++) {
-		if (!sources[i].path ||
-		    !sources[i].read(node, sources[i].path, deadline, out->prints[i], err))
+		if (!paths[i] || !read_print(node, i, paths[i], deadline, out->prints[i], err))
 			continue;
 		if (err->code == ERR_CANCELLED)
 			return -1;
@@ -217,22 +207,20 @@ static int read_node_fingerprints(struct node *node, void *arg, struct err *err)
 void pki_fingerprints_now(struct discovery *d, const char *prints[METADATA_FINGERPRINTS])
 {
 	struct reading r = { .d = d, .deadline = deadline_in(COMPARE_MS) };
-	struct err errs[CLUSTER_MEMBERS_MAX];
 
-	fleet_each(d->fleet, read_node_fingerprints, &r, NULL, errs, NULL, NULL);
+	fleet_run(d->fleet, read_node_fingerprints, &r, NULL, NO_ERR);
 	pki_fingerprints_common(d, r.of_nodes, prints);
 }
 
 void pki_fingerprints_compare(struct discovery *d, const struct metadata *before)
 {
 	struct reading r = { .d = d, .deadline = deadline_in(COMPARE_MS) };
-	struct err errs[CLUSTER_MEMBERS_MAX];
 	bool has_prints = false;
 
 	for (size_t i = 0; i < METADATA_FINGERPRINTS; i++)
 		has_prints |= before->fingerprints[i] != NULL;
 	if (has_prints) /* if it is cancelled, the next step of the restore says so */
-		fleet_each(d->fleet, read_node_fingerprints, &r, NULL, errs, NULL, NULL);
+		fleet_run(d->fleet, read_node_fingerprints, &r, NULL, NO_ERR);
 	pki_fingerprints_evaluate(d, r.of_nodes, before);
 }
 
@@ -253,9 +241,8 @@ static int read_cluster_ca(struct node *node, void *arg, struct err *err)
 const char *pki_fingerprints_cluster_ca(struct discovery *d)
 {
 	struct ca_reading r = { .d = d, .found = { "" } };
-	struct err errs[CLUSTER_MEMBERS_MAX];
 
-	fleet_each(d->fleet, read_cluster_ca, &r, NULL, errs, NULL, NULL);
+	fleet_run(d->fleet, read_cluster_ca, &r, NULL, NO_ERR);
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
 		if (r.found[i][0])
 			return arena_strdup(d->arena, r.found[i]);

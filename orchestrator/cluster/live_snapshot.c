@@ -1,18 +1,5 @@
 #include "cluster/live_snapshot.h"
 
-/* Copies the texts, because the discovery is released before the snapshot. */
-static void fill_metadata(struct snapshot *out, const struct discovery *d, size_t chosen)
-{
-	const struct member *member = &d->cluster.members[chosen];
-	struct metadata *r = &out->metadata;
-
-	out->shown = arena_printf(out->arena, "live %s", member->name);
-	r->member = arena_strdup(out->arena, member->name);
-	r->taken_at = now_unix();
-	r->cluster.name = arena_strdup(out->arena, d->cluster.name);
-	r->cluster.ca_fingerprint = arena_strdup(out->arena, d->cluster.ca_fingerprint);
-}
-
 static struct sink *empty_memory(void *arg, struct err *err)
 {
 	struct memory_file *memory = arg;
@@ -24,17 +11,23 @@ static struct sink *empty_memory(void *arg, struct err *err)
 int live_snapshot_of(const struct discovery *d, size_t chosen, struct member_snapshot *stream,
 		     bool quiet, struct snapshot *out, struct err *err)
 {
+	const struct member *member = &d->cluster.members[chosen];
 	scoped(memory_file) struct memory_file memory = { .fd = -1 };
 
 	*out = (struct snapshot){
 		.arena = arena_new(), .file.fd = -1, .compression = "none", .encryption = "none"
 	};
-	fill_metadata(out, d, chosen);
+	/* The texts are copied, because the discovery is released before the snapshot. */
+	out->shown = arena_printf(out->arena, "live %s", member->name);
+	out->metadata.member = arena_strdup(out->arena, member->name);
+	out->metadata.taken_at = now_unix();
+	out->metadata.cluster.name = arena_strdup(out->arena, d->cluster.name);
+	out->metadata.cluster.ca_fingerprint = arena_strdup(out->arena, d->cluster.ca_fingerprint);
 	if (!quiet)
 		log_progress("reading a snapshot of %s into memory", d->hosts[chosen].node.name);
 	if (memory_file_open(&memory, MEMORY_MAX, err))
 		return -1;
-	struct member_snapshot job = { .member = &d->cluster.members[chosen],
+	struct member_snapshot job = { .member = member,
 				       .to = &memory.sink,
 				       .begin_again = empty_memory,
 				       .arg = &memory,

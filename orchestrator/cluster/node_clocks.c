@@ -30,7 +30,6 @@ static int ask_host(struct node *node, void *offsets, struct err *err)
 struct clock_offsets node_clocks_ask(const struct discovery *d)
 {
 	struct offset offsets[FLEET_MAX] = { 0 };
-	struct err errs[FLEET_MAX];
 	bool only[FLEET_MAX] = { false };
 	int64_t behind = 0, ahead = INT64_MIN;
 	size_t asked = 0;
@@ -39,7 +38,7 @@ struct clock_offsets node_clocks_ask(const struct discovery *d)
 		return (struct clock_offsets){ .all_asked = d && d->no_ssh };
 	for (size_t i = 0; i < fleet_count(d->fleet); i++)
 		only[i] = d->hosts[i].reached;
-	fleet_each(d->fleet, ask_host, offsets, only, errs, NULL, NULL);
+	fleet_run(d->fleet, ask_host, offsets, only, NO_ERR);
 	for (size_t i = 0; i < fleet_count(d->fleet); i++) {
 		const struct offset *o = &offsets[i];
 		const bool agrees = o->least <= 0 && o->most >= 0;

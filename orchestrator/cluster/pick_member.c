@@ -134,13 +134,12 @@ int pick_member(const struct discovery *d, const char *name, bool degraded, size
 {
 	size_t count = d->cluster.count, best = count;
 	bool name_known = false;
-	struct err why = ERR_INIT;
 
 	for (size_t i = 0; i < count; i++) {
 		if (!has_name(d, i, name))
 			continue;
 		name_known = true;
-		if (!is_usable(d, i, degraded, &why))
+		if (!is_usable(d, i, degraded, NO_ERR))
 			continue;
 		if (best < count && is_other_cluster(&d->hosts[i], &d->hosts[best]))
 			return refuse_two_clusters(d, best, i, err);

@@ -13,14 +13,9 @@ struct member_wal {
 	uint64_t db_index, db_term; /* the last entry that its database has applied; 0: not known */
 };
 
-struct member_wals {
-	struct member_wal live, earlier[EARLIER_MAX];
-	size_t earlier_count;
-};
-
 struct gathering {
 	const struct discovery *d;
-	struct member_wals wals[CLUSTER_MEMBERS_MAX];
+	struct member_wal live[CLUSTER_MEMBERS_MAX], earlier[CLUSTER_MEMBERS_MAX][EARLIER_MAX];
 };
 
 /*
@@ -41,18 +36,19 @@ static bool open_set_aside(struct node *node, const char *data_dir, const char *
 
 /* Runs are named by their time, so the newest are the last lines. */
 static void open_earlier(struct node *node, const char *data_dir, const char *wal,
-			 struct member_wals *wals)
+			 struct member_wal earlier[EARLIER_MAX])
 {
 	scoped(buf) struct buf list = BUF_INIT(LIST_MAX);
 	struct err why = ERR_INIT;
+	size_t count = 0;
 
 	if (node_run(node, argv(SH(wals_before), data_dir, wal), deadline_in(LIST_MS), &list, &why))
 		log_at(1, "%s: %s", node->name, why.text);
-	for (buf_trim(&list); list.len && wals->earlier_count < EARLIER_MAX; buf_trim(&list)) {
+	for (buf_trim(&list); list.len && count < EARLIER_MAX; buf_trim(&list)) {
 		const char *newline = text_last(list.data, list.len, '\n');
 		const char *path = newline ? newline + 1 : list.data;
-		if (open_set_aside(node, data_dir, path, &wals->earlier[wals->earlier_count]))
-			wals->earlier_count++;
+		if (open_set_aside(node, data_dir, path, &earlier[count]))
+			count++;
 		list.len = (size_t)(path - list.data);
 	}
 }
@@ -61,19 +57,18 @@ static int open_wals(struct node *node, void *arg, struct err *err)
 {
 	struct gathering *g = arg;
 	const struct member *m = &g->d->cluster.members[node->index];
-	struct member_wals *wals = &g->wals[node->index];
+	struct member_wal *live = &g->live[node->index];
 	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
 
 	if (!g->d->no_ssh) {
-		open_earlier(node, m->data_dir, wal, wals);
+		open_earlier(node, m->data_dir, wal, g->earlier[node->index]);
 		if (!member_runs(&g->d->hosts[node->index]))
-			database_files_applied(node, m->data_dir, &wals->live.db_index,
-					       &wals->live.db_term);
+			database_files_applied(node, m->data_dir, &live->db_index, &live->db_term);
 	}
 	if (member_is_stray(g->d, node->index))
 		return 0;
-	wals->live.reader = wal_reader_open(g->d->no_ssh ? NULL : node, wal, err);
-	return wals->live.reader ? 0 : -1;
+	live->reader = wal_reader_open(g->d->no_ssh ? NULL : node, wal, err);
+	return live->reader ? 0 : -1;
 }
 
 static void add_member(struct wal_joined *joined, const struct member_wal *wal)
@@ -87,7 +82,7 @@ static struct wal_outage describe_outage(const struct gathering *g)
 	struct wal_outage outage = { .cluster_id = 0 };
 
 	for (size_t i = 0; i < g->d->cluster.count; i++) {
-		const struct member_wal *live = &g->wals[i].live;
+		const struct member_wal *live = &g->live[i];
 		if (member_serves(&g->d->hosts[i]))
 			return (struct wal_outage){ .cluster_id = 0 };
 		if (live->reader && !outage.cluster_id)
@@ -123,9 +118,9 @@ struct wal_joined *cluster_wal_open(const struct discovery *d)
 	if (d)
 		wal_joined_set_outage(wal, describe_outage(&g));
 	for (size_t i = 0, usable = d ? cluster_order_members(d, hosts) : 0; i < usable; i++)
-		add_member(wal, &g.wals[hosts[i]].live);
+		add_member(wal, &g.live[hosts[i]]);
 	for (size_t age = 0; age < EARLIER_MAX; age++)
 		for (size_t i = 0; i < count; i++)
-			add_member(wal, &g.wals[i].earlier[age]);
+			add_member(wal, &g.earlier[i][age]);
 	return wal;
 }

@@ -150,7 +150,6 @@ static int apply_last_entries(const struct kept_data *kept, const struct scratch
 			      struct snapshot *out, struct err *err)
 {
 	const uint64_t applied = kept->ends[kept->newest].applied;
-	scoped(memory_file) struct memory_file result = { .fd = -1 };
 	scoped(replay) struct replay replay = { .base = NULL };
 	uint64_t size = 0;
 
@@ -161,11 +160,7 @@ static int apply_last_entries(const struct kept_data *kept, const struct scratch
 	if (replay_begin(&replay, settings, kept->view, &out->file, size, err) ||
 	    kept_data_entries(kept, applied, replay_entry, &replay, err))
 		return -1;
-	snapshot_file_close(&out->file);
-	temp_dir_scoped(&out->directory);
-	if (memory_file_open(&result, MEMORY_MAX, err) || replay_end(&replay, &result, err))
-		return -1;
-	return snapshot_from_memory(&result, out, err);
+	return replay_end(&replay, out, err);
 }
 
 static int check_pages(const struct snapshot_file *file, struct err *err)

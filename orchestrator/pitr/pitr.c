@@ -166,7 +166,6 @@ static int replay_on(struct pitr *p, struct base *base, struct err *err)
 						   .directory = p->settings->scratch,
 						   .deadline = p->deadline };
 	struct snapshot *snapshot = &base->snapshot;
-	scoped(memory_file) struct memory_file result = { .fd = -1 };
 	scoped(replay) struct replay replay = { .base = NULL };
 	scoped(bolt_map) struct bolt_map map = { 0 };
 
@@ -184,10 +183,7 @@ static int replay_on(struct pitr *p, struct base *base, struct err *err)
 	if (feed(p, base, &replay, err))
 		return -1;
 	wal_spool_scoped(&base->spool);
-	snapshot_file_close(&snapshot->file);
-	temp_dir_scoped(&snapshot->directory);
-	if (memory_file_open(&result, MEMORY_MAX, err) || replay_end(&replay, &result, err) ||
-	    snapshot_from_memory(&result, snapshot, err) ||
+	if (replay_end(&replay, snapshot, err) ||
 	    bolt_map_open(snapshot->file.fd, snapshot->file.db_size, &map, err))
 		return -1;
 	return superseded_check(base->recovery.found.superseded, &map, err);

@@ -309,15 +309,6 @@ static int find_from_saved(struct pitr *p, struct err *err)
 	return find_from(p, &p->saved, err);
 }
 
-/* A snapshot's time may be by a node's clock that is behind. */
-static bool may_be_after_target(const struct pitr *p, const struct catalog_entry *entry)
-{
-	const uint64_t behind_ms = wal_joined_clocks(p->sources.wal)->behind_ms;
-
-	return p->target.kind == TARGET_TIME &&
-	       entry->metadata.taken_at * 1000 + behind_ms > p->target.value;
-}
-
 /*
  * If that snapshot is damaged, or not proved to be before the target, the one before it and more of
  * the WAL lead to the same state.
@@ -331,7 +322,12 @@ static int find_from_entry(struct pitr *p, const struct catalog_entry *entry, st
 			log_progress("reading %s", entry->name);
 		if (!open_saved(p, entry->name, err) && !find_from_saved(p, err))
 			return 0;
-		const bool makes_way = (err->code == ERR_USAGE && may_be_after_target(p, entry)) ||
+		/* A snapshot's time may be by a node's clock that is behind. */
+		const uint64_t latest_ms = entry->metadata.taken_at * 1000 +
+					   wal_joined_clocks(p->sources.wal)->behind_ms;
+		const bool may_be_later =
+			p->target.kind == TARGET_TIME && latest_ms > p->target.value;
+		const bool makes_way = (err->code == ERR_USAGE && may_be_later) ||
 				       (err->code == ERR_CORRUPT && !p->settings->store_only);
 		older.first = entry + 1;
 		entry = base_snapshot_choose(older, p->target, entry->metadata.cluster.id);
@@ -345,14 +341,10 @@ static int find_from_entry(struct pitr *p, const struct catalog_entry *entry, st
 static int refuse_ambiguous(const struct pitr *p, const struct catalog_entry *one,
 			    const struct catalog_entry *other, struct err *err)
 {
-	char one_taken[21], other_taken[21];
-
-	time_text(one->metadata.taken_at, one_taken);
-	time_text(other->metadata.taken_at, other_taken);
 	err_set(err, ERR_UNSAFE,
 		"revision %s names two states, because older data was put back in between: one "
 		"after %s, and one after %s",
-		p->point, one_taken, other_taken);
+		p->point, TIME_TEXT(one->metadata.taken_at), TIME_TEXT(other->metadata.taken_at));
 	return err_hint(err,
 			"say which timeline you mean: --at %s@%s, or --at %s@%s; or name a time",
 			p->point, one->name, p->point, other->name);

@@ -185,16 +185,20 @@ static int finish_compaction(const struct memory_file *built, struct memory_file
 	return snapshot_file_append_hash(to->fd, err);
 }
 
-int replay_end(struct replay *r, struct memory_file *to, struct err *err)
+int replay_end(struct replay *r, struct snapshot *snapshot, struct err *err)
 {
-	scoped(memory_file) struct memory_file built = { .fd = -1 };
-	struct result result = { r, r->compacts ? &built : to };
+	scoped(memory_file) struct memory_file to = { .fd = -1 }, built = { .fd = -1 };
+	struct result result = { r, r->compacts ? &built : &to };
 
-	if (run_step(r, end_round, r, err) ||
+	snapshot_file_close(&snapshot->file);
+	temp_dir_scoped(&snapshot->directory);
+	if (memory_file_open(&to, MEMORY_MAX, err) || run_step(r, end_round, r, err) ||
 	    (r->compacts && memory_file_open(&built, MEMORY_MAX, err)) ||
-	    run_step(r, get_result, &result, err))
+	    run_step(r, get_result, &result, err) ||
+	    (r->compacts && finish_compaction(&built, &to, err)))
 		return -1;
-	return r->compacts ? finish_compaction(&built, to, err) : 0;
+	memory_file_release(&built);
+	return snapshot_from_memory(&to, snapshot, err);
 }
 
 void replay_release(struct replay *r)

@@ -7,7 +7,7 @@
 #include "cluster/discover.h"
 #include "scratch/scratch.h"
 #include "snapshot/memory_file.h"
-#include "snapshot/snapshot_file.h"
+#include "store/open_snapshot.h"
 #include "wal/wal_write.h"
 
 struct replay {
@@ -44,11 +44,11 @@ int replay_begin(struct replay *replay, const struct scratch_settings *settings,
 int replay_add(struct replay *replay, const struct wal_entry *entry, struct err *err);
 
 /*
- * Writes the result to `to`, an empty file, as a snapshot.  Its members and its consistent index
+ * Replaces the file of the snapshot by the result.  Its members and its consistent index
  * are those of the scratch etcd.  If the entries have compacted it, it is also defragmented.
  * -1: REMOTE (etcd has failed), CANCELLED, or as scratch.h.
  */
-int replay_end(struct replay *replay, struct memory_file *to, struct err *err);
+int replay_end(struct replay *replay, struct snapshot *snapshot, struct err *err);
 
 void replay_release(struct replay *replay);
 #define replay_scoped replay_release

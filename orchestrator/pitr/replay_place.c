@@ -21,11 +21,7 @@ static const char *tool_manifest(const struct replay *r)
 
 struct opening {
 	struct replay *replay;
-	const struct member *member;
-	bool blank; /* the host has no member yet */
-	/* its etcd is not about to crash, so the programs can be read beside the process */
-	bool runs;
-	bool cluster_down;
+	const struct discovery *d;
 };
 
 /* A blank host has no kubelet that could start a pod, and may not have the image yet. */
@@ -44,11 +40,15 @@ static int copy_from_member(struct node *node, const struct opening *opening,
 	struct replay *r = opening->replay;
 	const uint64_t deadline = r->settings.deadline;
 	const struct service etcd = play_etcd(node, ctx);
-	const char *program = opening->member->program;
+	const struct member *member = &opening->d->cluster.members[node->index];
+	const struct host *host = &opening->d->hosts[node->index];
+	const char *program = member->program;
 	scoped(mem) char *root = NULL;
 	struct pids pids = { .count = 0 };
 
-	if (opening->runs && opening->member->image && service_find(&etcd, deadline, &pids, err))
+	/* If its etcd is not about to crash, the programs can be read beside the process. */
+	if (member_runs(host) && !host->gets_other_image && member->image &&
+	    service_find(&etcd, deadline, &pids, err))
 		return -1;
 	if (pids.count) {
 		root = mem_printf("/proc/%s/root", pids.list[0]);
@@ -65,17 +65,18 @@ static int borrow_programs(struct node *node, const struct opening *opening, str
 {
 	struct replay *r = opening->replay;
 	const uint64_t deadline = r->settings.deadline;
+	const struct member *member = &opening->d->cluster.members[node->index];
 	struct play_node nodes[CLUSTER_MEMBERS_MAX] = { 0 };
 	struct play_ctx ctx = { .nodes = nodes,
 				.etcdutl = r->settings.etcdutl,
-				.cluster_down = opening->cluster_down };
+				.cluster_down = discover_is_down(opening->d) };
 	scoped(mem) char *tools = scratch_path(&r->scratch, "tool");
 	char version[SCRATCH_VERSION_SIZE];
 
 	memcpy(ctx.run, r->run, sizeof(r->run));
-	nodes[node->index].member = opening->member;
-	if ((opening->blank ? copy_from_image(node, opening->member->image, tools, deadline, err)
-			    : copy_from_member(node, opening, &ctx, tools, err)) ||
+	nodes[node->index].member = member;
+	if ((opening->d->blank ? copy_from_image(node, member->image, tools, deadline, err)
+			       : copy_from_member(node, opening, &ctx, tools, err)) ||
 	    restore_tool_fetch(node, &ctx, deadline, err))
 		return -1;
 	r->restore_tool = nodes[node->index].tool_is_etcdutl ? SCRATCH_ETCDUTL : "tool/etcdctl";
@@ -126,6 +127,7 @@ static unsigned rank_of(const struct host *found)
 /* 0 also if no node was read: then r->scratch.node stays NULL. */
 static int open_on_any_node(struct replay *r, const struct discovery *d, struct err *err)
 {
+	struct opening opening = { r, d };
 	uint32_t random;
 
 	random_bytes(&random, sizeof(random));
@@ -135,10 +137,6 @@ static int open_on_any_node(struct replay *r, const struct discovery *d, struct 
 		return -1;
 	for (unsigned rank = 0; rank < 3; rank++)
 		for (size_t i = 0; i < d->cluster.count; i++) {
-			struct opening opening = { r, &d->cluster.members[i], d->blank,
-						   member_runs(&d->hosts[i]) &&
-							   !d->hosts[i].gets_other_image,
-						   discover_is_down(d) };
 			if (!d->hosts[i].read || rank_of(&d->hosts[i]) != rank)
 				continue;
 			if (err->code)

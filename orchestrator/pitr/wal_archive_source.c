@@ -30,14 +30,6 @@ struct chain_reader {
 	uint64_t progress_ms; /* when the next line is due */
 };
 
-static void use_segments(struct chain_reader *r, const struct wal_segment *segments, size_t count)
-{
-	r->segments = segments;
-	r->count = count;
-	r->at = 0;
-	r->open = NULL;
-}
-
 /*
  * Asks for the segments that will be read after number i.  The longer a read has gone on, the more
  * of them, so that a short one fetches little in vain.
@@ -117,37 +109,32 @@ static int enter_segment(struct chain_reader *r, size_t i, struct err *err)
 
 /*
  * Segments may overlap, so a bad one can have a good twin.  After -1, *failed is the last one
- * tried.
+ * tried.  *err must be clear.
  */
 static int next_listed(struct chain_reader *r, size_t *failed, struct err *err)
 {
-	struct err bad = ERR_INIT;
-
 	for (size_t i = r->at; i < r->count; i++) {
 		const struct wal_segment *segment = &r->segments[i];
 		if (segment->last < r->next)
 			continue;
-		if (segment->first >= r->next && r->last_hash[0] && !bad.code)
-			err_set(&bad, ERR_CORRUPT,
+		if (segment->first >= r->next && r->last_hash[0] && !err->code)
+			err_set(err, ERR_CORRUPT,
 				"a segment of the WAL is missing in the store, after entry %llu",
 				(unsigned long long)r->next - 1);
 		/* after a seek no entry is shared, so a twin need only begin as early */
-		if (segment->first >= r->next && bad.code &&
+		if (segment->first >= r->next && err->code &&
 		    (r->last_hash[0] || segment->first > r->segments[*failed].first))
 			break;
-		if (!enter_segment(r, i, &bad)) {
+		if (!enter_segment(r, i, err)) {
 			r->at = i + 1;
 			return 1;
 		}
 		*failed = i;
-		if (bad.code != ERR_CORRUPT)
+		if (err->code != ERR_CORRUPT)
 			break;
 	}
 	r->offset = SIZE_MAX;
-	if (!bad.code)
-		return 0;
-	*err = bad;
-	return -1;
+	return err->code ? -1 : 0;
 }
 
 /*
@@ -174,7 +161,10 @@ static bool find_replacement(struct chain_reader *r, struct wal_segment gone)
 	}
 	free(r->newer.segments);
 	r->newer = newer;
-	use_segments(r, chain, count);
+	r->segments = chain;
+	r->count = count;
+	r->at = 0;
+	r->open = NULL;
 	return true;
 }
 
@@ -239,6 +229,7 @@ struct wal_source *wal_archive_source(const struct wal_archive *archive,
 	*r = (struct chain_reader){ .source = { "the store", reader_seek, reader_next,
 						reader_free },
 				    .archive = archive,
+				    .segments = chain,
 				    .ca = base->signer.ca,
 				    .keys = keys,
 				    .entries = BUF_SECRET(WAL_SEGMENT_MAX),
@@ -246,6 +237,6 @@ struct wal_source *wal_archive_source(const struct wal_archive *archive,
 	for (size_t i = 0; i < count; i++)
 		until = chain[i].until > until ? chain[i].until : until;
 	/* A restore by hand may keep the cluster's id, and use the same indexes again. */
-	use_segments(r, chain, until + CLOCK_SKEW_MAX < wal_archive_base_time(base) ? 0 : count);
+	r->count = until + CLOCK_SKEW_MAX < wal_archive_base_time(base) ? 0 : count;
 	return &r->source;
 }

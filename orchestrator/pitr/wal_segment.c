@@ -129,11 +129,6 @@ void log_entry_hash(const struct wal_entry *entry, char out[SHA256_TEXT])
 	digest_hex(sum, sizeof(sum), out);
 }
 
-static void hash_bytes(const void *data, size_t len, char out[SHA256_TEXT])
-{
-	digest_sha256_hex(data, len, out);
-}
-
 /* Whether `entries` are those that the name promises, and nothing else. */
 static bool check_entries(const struct buf *entries, const struct wal_segment *segment,
 			  char last_hash[SHA256_TEXT])
@@ -168,7 +163,7 @@ static int write_head(const char *name, const struct buf *encrypted, const char 
 	struct tree *head = tree_map(arena);
 	char sha256[SHA256_TEXT];
 
-	hash_bytes(encrypted->data, encrypted->len, sha256);
+	digest_sha256_hex(encrypted->data, encrypted->len, sha256);
 	tree_set_kind(arena, head, KIND);
 	tree_set_string(arena, head, "name", name);
 	tree_set_string(arena, head, "sha256", sha256);
@@ -176,17 +171,6 @@ static int write_head(const char *name, const struct buf *encrypted, const char 
 	if (by && metadata_signature_add(arena, head, by, err))
 		return -1;
 	return json_write(head, true, out, err);
-}
-
-static int put_object(struct store *wal, const char *name, const struct buf *head,
-		      const struct buf *encrypted, struct err *err)
-{
-	scoped(store_put) struct store_put *put = store_put(wal, name, err);
-
-	if (!put || sink_write(store_put_sink(put), head->data, head->len, err) ||
-	    sink_write(store_put_sink(put), encrypted->data, encrypted->len, err))
-		return -1;
-	return sink_end(store_put_sink(put), err);
 }
 
 int wal_segment_put(struct store *wal, const struct wal_segment *segment, const struct buf *entries,
@@ -203,7 +187,11 @@ int wal_segment_put(struct store *wal, const struct wal_segment *segment, const 
 	if (encode_entries(entries, encoder, &encrypted, err) ||
 	    write_head(name, &encrypted, last_hash, by, &head, err))
 		return -1;
-	return put_object(wal, name, &head, &encrypted, err);
+	scoped(store_put) struct store_put *put = store_put(wal, name, err);
+	if (!put || sink_write(store_put_sink(put), head.data, head.len, err) ||
+	    sink_write(store_put_sink(put), encrypted.data, encrypted.len, err))
+		return -1;
+	return sink_end(store_put_sink(put), err);
 }
 
 static int check_head(struct arena *arena, const struct tree *head,
@@ -255,7 +243,7 @@ int wal_segment_open(const struct buf *object, const struct wal_segment *segment
 
 	if (check_head(arena, head, segment, ca, err))
 		return -1;
-	hash_bytes(text + head_len, len, sha256);
+	digest_sha256_hex(text + head_len, len, sha256);
 	if (!text_same(sha256, tree_string(head, "sha256")))
 		return err_set(err, ERR_CORRUPT, "it has changed: its SHA-256 is wrong");
 	memcpy(last_hash, tree_string(head, "lastEntry"), SHA256_TEXT);

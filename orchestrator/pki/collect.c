@@ -69,8 +69,7 @@ static int list_dir(const struct reader *r, const char *directory, const char *p
 		return errno == ENOENT ? 0 : err_errno(err, ERR_FILE, "%s", local);
 	for (const struct dirent *at; (at = readdir(dir));)
 		if (!text_among(at->d_name, " . .. ") && !fnmatch(pattern, at->d_name, 0))
-			tree_add(out, tree_new_string(arena, arena_printf(arena, "%s/%s", directory,
-									  at->d_name)));
+			tree_addf(arena, out, "%s/%s", directory, at->d_name);
 	closedir(dir);
 	return 0;
 }
@@ -213,10 +212,7 @@ static const struct tree *find_needs(const struct pki_host *host)
 		if (!pki_path_within(path, MANIFESTS) || name != path + strlen(MANIFESTS) ||
 		    name[1] == '.')
 			continue;
-		const struct tree *pod = pki_host_pod(host, path);
-		struct tree *item = tree_map(host->arena);
-		item->first = pod && pod->kind == TREE_MAP ? pod->first : NULL;
-		tree_add(pods, item);
+		tree_set_shared(host->arena, pods, NULL, pki_host_pod(host, path));
 	}
 	return pod_needs(host->arena, pods);
 }

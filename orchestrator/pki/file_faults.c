@@ -592,11 +592,9 @@ static void check_kubeconfig(const struct search *s, const char *name)
 /* What lies below /run, for example, is never read: so it is not known to be missing. */
 static bool was_sought(const struct search *s, const char *path)
 {
-	const struct tree *api = pki_host_pod(s->files, API_MANIFEST);
 	struct tree *pods = tree_list(s->arena);
 
-	if (api)
-		tree_set_shared(s->arena, pods, NULL, api);
+	tree_set_shared(s->arena, pods, NULL, pki_host_pod(s->files, API_MANIFEST));
 	return tree_get(pod_needs(s->arena, pods), path) != NULL;
 }
 

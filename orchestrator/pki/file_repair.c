@@ -182,9 +182,7 @@ static int add_key(struct mending *m, const struct pki_host *from, const struct 
 
 static bool is_for_kubeadm(const struct mending *m, const struct file_fault *fault)
 {
-	const struct file_fault *key = file_fault_of(m->host, fault->ca_key);
-
-	return pki_host_text(m->files, fault->ca_key) && !key;
+	return pki_host_text(m->files, fault->ca_key) && !file_fault_of(m->host, fault->ca_key);
 }
 
 static int repair_fault(struct mending *m, const struct file_fault *fault, struct err *err)
@@ -247,10 +245,8 @@ static int repair_round(struct mending *m, struct err *err)
 		for (const struct file_fault *at = m->host->faults;
 		     at < m->host->faults + m->host->fault_count; at++) {
 			const bool of_key = at->kind == FILE_ENCRYPTION_KEY;
-			const char *config = tree_string(m->repair->changes,
-							 m->files->api.encryption_config
-								 ? m->files->api.encryption_config
-								 : "");
+			const char *path = m->files->api.encryption_config;
+			const char *config = tree_string(m->repair->changes, path ? path : "");
 			if ((int)at->kind != order[k] || (of_key && m->changed) ||
 			    !is_wanted(m, at) || is_for_kubeadm(m, at) || !repair_fault(m, at, err))
 				continue;
@@ -545,14 +541,6 @@ const char *file_repair_kubeadm_config(const struct pki_host *files,
 		       : arena_printf(arena, "%s---\n%s", buf_str(&text), config);
 }
 
-static bool lists(const struct tree *list, const char *text)
-{
-	for (const struct tree *at = list->first; at; at = at->next)
-		if (text_same(at->text, text))
-			return true;
-	return false;
-}
-
 static void add_files(const struct pki_host *files, struct host_repair *repair)
 {
 	struct repair_node *node = &repair->node;
@@ -562,7 +550,7 @@ static void add_files(const struct pki_host *files, struct host_repair *repair)
 	node->files[node->file_count++] =
 		(struct tar_entry){ .path = MANIFESTS, .kind = TAR_DIR, .mode = 0755 };
 	for (const struct tree *at = repair->changes->first; at; at = at->next) {
-		if (lists(node->kept, at->key) || lists(node->removed, at->key))
+		if (tree_find(node->kept, NULL, at->key) || tree_find(node->removed, NULL, at->key))
 			continue;
 		const struct tar_entry *file = pki_host_find(files, at->key);
 		if (pki_path_within(at->key, MANIFESTS))
@@ -579,7 +567,7 @@ int file_repair_finish(const struct pki_host *files, struct host_repair *repair,
 		       bool at_once, struct err *err)
 {
 	struct arena *arena = files->arena;
-	const bool kubelet = lists(repair->node.removed, KUBELET_CONF);
+	const bool kubelet = tree_find(repair->node.removed, NULL, KUBELET_CONF);
 	struct tree *notes = tree_map(arena);
 	scoped(buf) struct buf text = BUF_INIT(MANIFEST_MAX);
 

@@ -119,9 +119,7 @@ static int read_parked(struct node *node, void *arg, struct err *err)
 
 	for (size_t i = 0; i < host->fault_count && host->faults[i].kind == FILE_MANIFEST; i++)
 		for (size_t k = 0; k < sizeof(places) / sizeof(places[0]); k++)
-			tree_add(paths, tree_new_string(arena, arena_printf(arena, "%s/%s.y*ml*",
-									    places[k],
-									    host->faults[i].name)));
+			tree_addf(arena, paths, "%s/%s.y*ml*", places[k], host->faults[i].name);
 	if (paths->first &&
 	    pki_files_read_also(node, paths, deadline_in(READ_MS), &host->files, err))
 		log_warning("%s: cannot look for parked manifests: %s", node->name, err->text);

@@ -54,7 +54,7 @@ const char *command_heading(const struct command *command)
 		       { &discover_command, "Look after the cluster" },
 		       { &playbook_command, "Other" } };
 
-	for (size_t i = 0; i < sizeof(groups) / sizeof(groups[0]); i++)
+	for (size_t i = 0; i < LENGTH(groups); i++)
 		if (groups[i].first == command)
 			return groups[i].heading;
 	return NULL;

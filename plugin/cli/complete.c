@@ -90,18 +90,18 @@ static int print_snapshot(void *arg, const struct store_object *object, struct e
 }
 
 /* SFTP stores are not listed: an SSH login is slow and may wait for a hardware key. */
-static enum directive offer_snapshots(struct options *opts, struct err *err)
+static enum directive offer_snapshots(struct options *opts)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(store) struct store *store = NULL;
 
-	if (profile_apply(opts, arena, err) || !opts->store.from)
+	if (profile_apply(opts, arena, NO_ERR) || !opts->store.from)
 		return FILES_TOO;
 	print_line("latest\tThe newest snapshot");
 	http_init();
 	if (strncmp(opts->store.from, "sftp:", 5) != 0 &&
-	    !store_options_open(&opts->store, opts->store.from, -1, &store, err))
-		store_list(store, "", print_snapshot, NULL, err);
+	    !store_options_open(&opts->store, opts->store.from, -1, &store, NO_ERR))
+		store_list(store, "", print_snapshot, NULL, NO_ERR);
 	return FILES_TOO;
 }
 
@@ -129,18 +129,17 @@ static enum directive offer_playbooks(void)
 	return NO_FILES;
 }
 
-static enum directive offer_contexts(const struct options *opts, struct err *err)
+static enum directive offer_contexts(const struct options *opts)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	const struct tree *names = kubeconfig_contexts(&opts->kube, arena, err);
+	const struct tree *names = kubeconfig_contexts(&opts->kube, arena, NO_ERR);
 
 	for (const struct tree *at = names ? names->first : NULL; at; at = at->next)
 		print_line("%s", tree_text(at));
 	return NO_FILES;
 }
 
-static enum directive offer_values(const struct options *opts, const struct flag *flag,
-				   struct err *err)
+static enum directive offer_values(const struct options *opts, const struct flag *flag)
 {
 	const char *value = flag->value ? flag->value : "";
 
@@ -151,12 +150,12 @@ static enum directive offer_values(const struct options *opts, const struct flag
 		if (command_can_ignore(command_find(opts->command), c->name))
 			print_line("%s\t%s", c->name, c->accepts);
 	if (strcmp(flag->name, "context") == 0)
-		return offer_contexts(opts, err);
+		return offer_contexts(opts);
 	return strcmp(value, "FILE") == 0 || strcmp(value, "URL") == 0 ? FILES_TOO : NO_FILES;
 }
 
 /* The command's usage, such as "[RUN [SNAPSHOT]]", says what belongs in this position. */
-static enum directive offer_arguments(struct options *opts, struct err *err)
+static enum directive offer_arguments(struct options *opts)
 {
 	const struct command *command = command_find(opts->command);
 	const char *word = command && command->usage ? command->usage : "";
@@ -165,7 +164,7 @@ static enum directive offer_arguments(struct options *opts, struct err *err)
 		word += strcspn(word, " "), word += strspn(word, " ");
 	word += *word == '[';
 	if (strncmp(word, "SNAPSHOT", 8) == 0)
-		return offer_snapshots(opts, err);
+		return offer_snapshots(opts);
 	if (strncmp(word, "RUN", 3) == 0)
 		return offer_runs();
 	if (strncmp(word, "NAME", 4) == 0)
@@ -179,19 +178,18 @@ void complete(int argc, char *argv[])
 {
 	char *word = argv[argc - 1], *equals = word[0] == '-' ? strchr(word, '=') : NULL;
 	struct options opts;
-	struct err err = ERR_INIT;
 	enum directive directive = NO_FILES;
 
 	be_quick_and_silent();
 	if (equals)
 		*equals = '\0'; /* a flag whose value is still missing */
-	int failed = options_parse(equals ? argc : argc - 1, argv, &opts, &err);
+	int failed = options_parse(equals ? argc : argc - 1, argv, &opts, NO_ERR);
 	if (opts.incomplete)
-		directive = offer_values(&opts, opts.incomplete, &err);
+		directive = offer_values(&opts, opts.incomplete);
 	else if (word[0] == '-' && !equals)
 		directive = offer_flags(command_find(opts.command));
 	else if (opts.command)
-		directive = offer_arguments(&opts, &err);
+		directive = offer_arguments(&opts);
 	else if (!failed)
 		directive = offer_commands();
 	print_line(":%d", directive);

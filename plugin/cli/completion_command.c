@@ -9,37 +9,20 @@
 #define PROGRAM "kubectl-etcd_backup"
 #define LINK "kubectl_complete-etcd_backup"
 
-/* Returns the link's path, beside the program on the PATH.  The caller frees it.  NULL: FILE. */
-static char *find_link(struct err *err)
+/* The link is beside the program on the PATH. */
+static int change_link(bool install, struct err *err)
 {
 	scoped(mem) char *program = child_program(PROGRAM);
+	char target[sizeof(PROGRAM) + 1] = "";
 
 	if (!program) {
 		err_set(err, ERR_FILE, PROGRAM " is not on the PATH, so kubectl cannot find it");
-		err_hint(err, "add its directory to the PATH first");
-		return NULL;
+		return err_hint(err, "add its directory to the PATH first");
 	}
-	return mem_printf("%.*s" LINK, (int)(strlen(program) - strlen(PROGRAM)), program);
-}
-
-/* Whether our link exists.  Sets *other if a different file has that name. */
-static bool has_link(const char *path, bool *other)
-{
-	char target[sizeof(PROGRAM) + 1] = "";
-	bool exists = readlink(path, target, sizeof(target) - 1) >= 0;
-
-	*other = strcmp(target, PROGRAM) != 0 && (exists || errno != ENOENT);
-	return exists && !*other;
-}
-
-static int change_link(bool install, struct err *err)
-{
-	scoped(mem) char *path = find_link(err);
-	bool other, exists = path && has_link(path, &other);
-
-	if (!path)
-		return -1;
-	if (other)
+	scoped(mem) char *path =
+		mem_printf("%.*s" LINK, (int)(strlen(program) - strlen(PROGRAM)), program);
+	const bool exists = readlink(path, target, sizeof(target) - 1) >= 0;
+	if (exists ? !text_same(target, PROGRAM) : errno != ENOENT)
 		return err_set(err, ERR_FILE, "%s is not a link to " PROGRAM, path);
 	if (exists != install && (install ? symlink(PROGRAM, path) : unlink(path))) {
 		err_errno(err, ERR_FILE, "%s", path);
@@ -83,7 +66,7 @@ static int cmd_completion(const struct options *opts, struct err *err)
 {
 	const struct shell *shell = NULL;
 
-	for (size_t i = 0; opts->arg_count && i < sizeof(shells) / sizeof(shells[0]); i++)
+	for (size_t i = 0; opts->arg_count && i < LENGTH(shells); i++)
 		if (strcmp(opts->args[0], shells[i].name) == 0)
 			shell = &shells[i];
 	if (opts->install + opts->uninstall + opts->arg_count != 1 || (opts->arg_count && !shell))

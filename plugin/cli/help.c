@@ -37,14 +37,6 @@ const char *help_page(const char *name)
 	return NULL;
 }
 
-static void print_page(const char *text)
-{
-	for (size_t len; *text; text += len + (text[len] == '\n')) {
-		len = strcspn(text, "\n");
-		print_line("%.*s", (int)len, text);
-	}
-}
-
 /* Word-wraps `text`, indented to `column`.  The cursor must already be in that column. */
 static void print_wrapped(const char *text, int column)
 {
@@ -151,8 +143,12 @@ void help_print(const struct options *opts, const char *name)
 		print_command(opts, command);
 		return;
 	}
-	if (help_page(name)) {
-		print_page(help_page(name));
+	const char *text = help_page(name);
+	if (text) {
+		for (size_t len; *text; text += len + (text[len] == '\n')) {
+			len = strcspn(text, "\n");
+			print_line("%.*s", (int)len, text);
+		}
 		return;
 	}
 	printf("Back up the etcd of kubeadm clusters, and restore all members at once.\n"

@@ -176,17 +176,17 @@ static int hint_suggestion(const struct options *opts, const struct suggestion *
 			opts->program, *command ? " " : "", command);
 }
 
-/* Says which commands take the flag, if any do.  Returns -1. */
-static int hint_other_commands(const struct options *opts, const char *name, struct err *err)
+/* Says which commands take the flag, if any do. */
+static void hint_other_commands(const struct options *opts, const char *name, struct err *err)
 {
 	scoped(buf) struct buf names = BUF_INIT(1024);
 
 	for (const struct command *const *c = commands; *c; c++)
 		if (command_flag(*c, name, strlen(name), 0))
 			buf_addf(&names, "%s%s", names.len ? ", " : "", (*c)->name);
-	return !names.len ? -1
-			  : err_hint(err, "that is a flag of %s; see '%s %s --help' for usage",
-				     buf_str(&names), opts->program, opts->command);
+	if (names.len)
+		err_hint(err, "that is a flag of %s; see '%s %s --help' for usage", buf_str(&names),
+			 opts->program, opts->command);
 }
 
 static int unknown_flag(const struct options *opts, const char *name, size_t len, struct err *err)
@@ -238,7 +238,7 @@ static const char *const output_names[] = {
 
 static int parse_output(const char *text, enum output *out)
 {
-	for (size_t i = 0; i < sizeof(output_names) / sizeof(output_names[0]); i++)
+	for (size_t i = 0; i < LENGTH(output_names); i++)
 		if (strcmp(text, output_names[i]) == 0) {
 			*out = (enum output)i;
 			return 0;
@@ -340,24 +340,13 @@ static int set_flag(struct options *opts, const struct flag *flag, const char *v
 	return failed ? bad_value(flag, value, err) : 0;
 }
 
-static bool is_given(const struct parser *p, const struct flag *flag)
-{
-	for (size_t i = 0; i < p->given_count; i++)
-		if (p->given[i]->field == flag->field)
-			return true;
-	return false;
-}
-
 /* Consumes the next word only if it is a valid value: `--dry-run prod.db` names a file. */
 static const char *dry_run_value(struct parser *p)
 {
 	const char *next = p->at + 1 < p->argc ? p->argv[p->at + 1] : "";
 
-	if (strcmp(next, "none") == 0 || strcmp(next, "client") == 0 ||
-	    strcmp(next, "server") == 0) {
-		p->at++;
-		return next;
-	}
+	if (text_same(next, "none") || text_same(next, "client") || text_same(next, "server"))
+		return p->argv[++p->at];
 	print_warning("--dry-run without a value means --dry-run=client");
 	return "client";
 }
@@ -366,7 +355,11 @@ static const char *dry_run_value(struct parser *p)
 static int parse_value(struct parser *p, const struct flag *flag, const char *value,
 		       struct err *err)
 {
-	if (!is_given(p, flag) && p->given_count < GIVEN_MAX)
+	bool is_new = true;
+
+	for (size_t i = 0; i < p->given_count; i++)
+		is_new &= p->given[i]->field != flag->field;
+	if (is_new && p->given_count < GIVEN_MAX)
 		p->given[p->given_count++] = flag;
 	if (!value && (flag->kind == FLAG_BOOL || flag->kind == FLAG_CHOICE))
 		value = "true";
@@ -435,7 +428,7 @@ static int parse_argument(struct options *opts, const char *word, struct err *er
 		opts->command = of_two ? of_two->name : word;
 		return 0;
 	}
-	if (opts->arg_count == sizeof(opts->args) / sizeof(opts->args[0]))
+	if (opts->arg_count == LENGTH(opts->args))
 		return err_set(err, ERR_USAGE, "too many arguments: %s", word);
 	opts->args[opts->arg_count++] = word;
 	return 0;
@@ -625,7 +618,7 @@ static int parse_words(int argc, char *const argv[], struct options *opts, struc
 	for (p.at = 1; p.at < argc; p.at++) {
 		const char *word = argv[p.at];
 		const struct command *command = command_find(opts->command);
-		int failed;
+		int failed = 0;
 		if (flags_ended || word[0] != '-' || !word[1]) {
 			failed = parse_argument(opts, word, err);
 		} else if (strcmp(word, "--") == 0 && command && command->runs_program) {
@@ -633,7 +626,6 @@ static int parse_words(int argc, char *const argv[], struct options *opts, struc
 			break;
 		} else if (strcmp(word, "--") == 0) {
 			flags_ended = true;
-			failed = 0;
 		} else {
 			failed = word[1] == '-' ? parse_long(&p, err) : parse_short(&p, err);
 		}

@@ -95,7 +95,7 @@ static size_t coloured_word(const char *line, const char **colour)
 		const char *word, *colour;
 	} words[] = { { "error:", RED }, { "alarm ", RED }, { "warning:", YELLOW } };
 
-	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+	for (size_t i = 0; i < LENGTH(words); i++) {
 		*colour = words[i].colour;
 		if (strncmp(line, words[i].word, strlen(words[i].word)) == 0)
 			return strlen(words[i].word);
@@ -348,18 +348,14 @@ static void fit_grid(struct grid *grid, size_t max_width)
 	}
 }
 
-static bool is_good(const struct column *column, const char *text)
-{
-	return !column->good || text_among(text, column->good);
-}
-
 static void print_row(const struct grid *grid, size_t row)
 {
 	size_t gap = 0;
 
 	for (size_t c = 0; c < grid->count; c++) {
 		const char *text = grid->cells[row * grid->count + c];
-		const bool red = row && !is_good(&grid->columns[c], text) && has_colour(stdout);
+		const char *good = grid->columns[c].good;
+		const bool red = row && good && !text_among(text, good) && has_colour(stdout);
 		if (!grid->shown[c])
 			continue;
 		printf("%*s%s%s%s", (int)gap, "", red ? RED : "", text, red ? PLAIN : "");

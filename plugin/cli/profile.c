@@ -61,9 +61,8 @@ static void use_context(struct kube_settings *kube, const char *context, struct 
 {
 	const struct tree *all = kube->context ? NULL : kubeconfig_contexts(kube, arena, NO_ERR);
 
-	for (const struct tree *at = all ? all->first : NULL; at; at = at->next)
-		if (text_same(at->text, context))
-			kube->context = context;
+	if (tree_find(all, NULL, context))
+		kube->context = context;
 }
 
 static int no_such_profile(const struct tree *file, const char *path, const char *name,
@@ -143,7 +142,7 @@ static const char *aws_value(const char *setting)
 		{ "s3-ca-file", "AWS_CA_BUNDLE" },
 	};
 
-	for (size_t i = 0; i < sizeof(variables) / sizeof(variables[0]); i++)
+	for (size_t i = 0; i < LENGTH(variables); i++)
 		if (text_same(variables[i][0], setting) && aws_variable(variables[i][1]))
 			return aws_variable(variables[i][1]);
 	return NULL;

@@ -46,7 +46,7 @@ static void step_begins(void *arg, size_t number, size_t of, const struct playbo
 {
 	struct progress *p = arg;
 
-	if (p->count < sizeof(p->steps) / sizeof(p->steps[0]))
+	if (p->count < LENGTH(p->steps))
 		p->steps[p->count++] = (struct progress_step){ .type = step->type,
 							       .undo = undo,
 							       .start = now_ms() - p->began };
@@ -56,7 +56,7 @@ static void step_begins(void *arg, size_t number, size_t of, const struct playbo
 	p->of = of;
 	p->timeout_ms = step->timeout_ms;
 	log_at(1, "%s %zu/%zu %s", undo ? "undo" : "step", number, of, step->type->name);
-	if (!p->picture && is_news(p))
+	if (!p->drawn_by && is_news(p))
 		progress_line(p, "%s%s", undo && !p->cleaning_up ? "undoing: " : "",
 			      step->type->about);
 }
@@ -76,7 +76,7 @@ static void node_ended(void *arg, const struct playbook_step *step, const struct
 		now->node_error[node->index] = arena_strdup(p->arena, err->text);
 	if (err)
 		print_notice("%s %s failed: %s", step->type->name, node->name, err->text);
-	else if (!p->picture && !p->quiet)
+	else if (!p->drawn_by && !p->quiet)
 		log_at(ms >= SLOW_NODE_MS ? LOG_PROGRESS : 1, "%s: %s took %.1f s", node->name,
 		       step->type->about, (double)ms / 1000);
 }
@@ -101,7 +101,7 @@ static void run_committed(void *arg, const char *text)
 	if (p->endpoint)
 		ready_watch_begin(&p->watch, p->endpoint);
 	/* people read the term as "no rollback"; logs keep it as a mark to search for */
-	progress_line(p, "%s%s", p->picture ? "" : "point of no return: ", text);
+	progress_line(p, "%s%s", p->drawn_by ? "" : "point of no return: ", text);
 }
 
 struct play_events progress_events(struct progress *progress)

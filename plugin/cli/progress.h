@@ -33,10 +33,10 @@ struct progress {
 	/* Set by the caller, or NULL.  From the commit on `watch` runs, and the caller ends it. */
 	const struct kube_settings *endpoint;
 	struct ready_watch watch;
-	struct progress_picture *picture; /* NULL: each step is a line */
-	bool cleaning_up;                 /* set by the caller: undo steps follow a success */
-	size_t number, of;                /* of the step that runs */
-	uint64_t timeout_ms;              /* of that step, for each node */
+	struct fleet *drawn_by; /* its ticks draw the picture; NULL: each step is a line */
+	bool cleaning_up;       /* set by the caller: undo steps follow a success */
+	size_t number, of;      /* of the step that runs */
+	uint64_t timeout_ms;    /* of that step, for each node */
 	size_t count;
 	struct progress_step steps[2 * PLAYBOOK_STEPS_MAX];
 };

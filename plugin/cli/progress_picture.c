@@ -17,13 +17,17 @@
 
 enum { PICTURE_MAX = 16 * 1024, BAR = 20, SLOW_MS = 10 * 1000 };
 
-struct progress_picture {
-	const struct progress *progress;
-	const struct play_ctx *ctx;
-	struct fleet *fleet;
-	struct buf texts[2]; /* one is on the screen while the other is made */
-	size_t shown;
-};
+/* Puts the text on the screen, and takes it over.  An empty one removes the picture. */
+static void show_text(struct buf text)
+{
+	static struct buf shown; /* print_picture() borrows it; guarded by stderr's lock */
+
+	flockfile(stderr);
+	print_picture(buf_str(&text));
+	buf_release(&shown);
+	shown = text;
+	funlockfile(stderr);
+}
 
 __attribute__((format(printf, 2, 3))) static void add_line(struct buf *text, const char *fmt, ...)
 {
@@ -57,12 +61,10 @@ static void add_bar(struct buf *text, const char *name, uint64_t sent, uint64_t 
 		 (unsigned long long)((size - sent) / bytes_per_second));
 }
 
-static void add_node(struct buf *text, const struct progress_picture *picture, size_t i,
-		     uint64_t ms)
+static void add_node(struct buf *text, const struct progress *p, size_t i, uint64_t ms)
 {
-	const struct progress *p = picture->progress;
 	const struct progress_step *step = &p->steps[p->count - 1];
-	const struct play_ctx *ctx = picture->ctx;
+	const struct play_ctx *ctx = p->ctx;
 	const char *name = cluster_host(ctx->cluster, i).name;
 	/* a node that fetches from the first member is as far as that one */
 	const int upload_fd =
@@ -99,28 +101,25 @@ static void add_api(struct buf *text, const struct play_ctx *ctx)
 
 static void draw_picture(void *arg)
 {
-	struct progress_picture *picture = arg;
-	const struct progress *p = picture->progress;
-	const struct play_ctx *ctx = picture->ctx;
-	struct buf *text = &picture->texts[!picture->shown];
+	const struct progress *p = arg;
+	const struct play_ctx *ctx = p->ctx;
+	struct buf text = BUF_INIT(PICTURE_MAX);
 
 	if (!p->count)
 		return;
 	const struct progress_step *step = &p->steps[p->count - 1];
 	const uint64_t all = now_ms() - p->began, s = all / 1000;
-	buf_clear(text);
-	add_line(text, "%s of %s: %sstep %zu of %zu, %llu:%02llu", ctx->playbook,
+	add_line(&text, "%s of %s: %sstep %zu of %zu, %llu:%02llu", ctx->playbook,
 		 ctx->cluster->name,
 		 p->cleaning_up ? "cleaning up, "
 		 : step->undo   ? "GOING BACK, "
 				: "",
 		 p->number, p->of, (unsigned long long)s / 60, (unsigned long long)s % 60);
-	add_line(text, "  %s", step->type->about);
+	add_line(&text, "  %s", step->type->about);
 	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++)
-		add_node(text, picture, i, all - step->start);
-	add_api(text, ctx);
-	print_picture(buf_str(text));
-	picture->shown = !picture->shown;
+		add_node(&text, p, i, all - step->start);
+	add_api(&text, ctx);
+	show_text(text);
 }
 
 void progress_show(struct progress *progress, const struct play_ctx *ctx, struct fleet *fleet)
@@ -128,40 +127,26 @@ void progress_show(struct progress *progress, const struct play_ctx *ctx, struct
 	progress->ctx = ctx;
 	if (progress->quiet || !picture_possible())
 		return;
-	struct progress_picture *picture = mem_zalloc(sizeof(*picture));
-	*picture = (struct progress_picture){ .progress = progress,
-					      .ctx = ctx,
-					      .fleet = fleet,
-					      .texts = { BUF_INIT(PICTURE_MAX),
-							 BUF_INIT(PICTURE_MAX) } };
-	progress->picture = picture;
-	fleet_tick(fleet, draw_picture, picture);
+	progress->drawn_by = fleet;
+	fleet_tick(fleet, draw_picture, progress);
 }
 
 void progress_hide(struct progress *progress)
 {
-	struct progress_picture *picture = progress->picture;
-
-	if (!picture)
+	if (!progress->drawn_by)
 		return;
-	fleet_tick(picture->fleet, NULL, NULL);
-	print_picture("");
-	buf_release(&picture->texts[0]);
-	buf_release(&picture->texts[1]);
-	free(picture);
-	progress->picture = NULL;
+	fleet_tick(progress->drawn_by, NULL, NULL);
+	show_text((struct buf){ .len = 0 });
+	progress->drawn_by = NULL;
 }
 
 void progress_meter(uint64_t done, uint64_t size, uint64_t ms)
 {
-	static struct buf shown; /* print_picture() borrows it */
 	struct buf text = BUF_INIT(PICTURE_MAX);
 
 	if (done && size)
 		add_bar(&text, "snapshot", done, size, ms);
 	else if (done)
 		add_line(&text, "  %-20s %s", "snapshot", SIZE_TEXT(done));
-	print_picture(done ? buf_str(&text) : "");
-	buf_release(&shown);
-	shown = text;
+	show_text(text);
 }

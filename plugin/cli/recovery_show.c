@@ -7,13 +7,12 @@
 static const char *day_zone_age(struct arena *arena, uint64_t ms)
 {
 	const time_t when = (time_t)(ms / 1000);
-	char day_zone[48] = "", ago[16];
+	char day_zone[48] = "";
 	struct tm tm;
 
 	if (localtime_r(&when, &tm))
 		strftime(day_zone, sizeof(day_zone), "%A, %Z", &tm);
-	time_ago(now_unix(), ms / 1000, ago);
-	return arena_printf(arena, "%s, %s ago", day_zone, ago);
+	return arena_printf(arena, "%s, %s ago", day_zone, TIME_AGO(now_unix(), ms / 1000));
 }
 
 static void show_changes(struct arena *arena, const char *name, const struct change changes[],

@@ -14,7 +14,7 @@ enum { TEXT_MAX = 1024 * 1024, OWN_MOVES = 6 };
 
 static const char *const pods[] = { "etcd", "kube-apiserver", "kube-controller-manager",
 				    "kube-scheduler" };
-enum { PODS = sizeof(pods) / sizeof(pods[0]) };
+enum { PODS = LENGTH(pods) };
 
 /* One new node, while its files are made. */
 struct making {
@@ -68,13 +68,6 @@ static void pair_hosts(struct rebuild *r, const struct cluster *cluster)
 			r->old[i].now = cluster->members[i % cluster->count].address;
 }
 
-static const char *file_text(const struct pki_host *host, const char *path)
-{
-	const struct tar_entry *file = pki_host_find(host, path);
-
-	return file && file->kind == TAR_FILE && file->len ? file->data : NULL;
-}
-
 /* Only the keys of `with_keys` were checked: another host's files will do if it has the same. */
 static const struct pki_host *pick_files(const struct rebuild *r, const struct old_host *old,
 					 const char *directory)
@@ -93,11 +86,11 @@ static const struct pki_host *pick_files(const struct rebuild *r, const struct o
 	     host < r->archive.hosts + r->archive.count; host++) {
 		bool fits = host->has_api && host->has_etcd &&
 			    text_same(host->member.name, old->name) &&
-			    text_same(file_text(host, host->api.encryption_config),
-				      file_text(checked, checked->api.encryption_config));
-		for (size_t i = 0; fits && i < sizeof(keys) / sizeof(keys[0]); i++) {
+			    text_same(pki_host_text(host, host->api.encryption_config),
+				      pki_host_text(checked, checked->api.encryption_config));
+		for (size_t i = 0; fits && i < LENGTH(keys); i++) {
 			const char *path = arena_printf(r->arena, "%s/%s", directory, keys[i]);
-			fits = text_same(file_text(host, path), file_text(checked, path));
+			fits = text_same(pki_host_text(host, path), pki_host_text(checked, path));
 		}
 		if (fits)
 			return host;
@@ -169,7 +162,7 @@ static int make_manifests(struct making *m, const char *initial, struct apiserve
 {
 	for (size_t i = 0; i < PODS; i++) {
 		const char *path = arena_printf(m->arena, MANIFESTS "/%s.yaml", pods[i]);
-		const char *text = file_text(m->from, path);
+		const char *text = pki_host_text(m->from, path);
 		if (!text)
 			return err_set(err, ERR_CONFIG, "%s is missing", path);
 		text = moved(m, text);
@@ -201,7 +194,7 @@ static bool is_recreated(const struct making *m, const struct tar_entry *file)
 					      "etcd/peer",         "etcd/healthcheck-client",
 					      "front-proxy-client" };
 
-	for (size_t i = 0; i < 2 * (sizeof(leaves) / sizeof(leaves[0])); i++)
+	for (size_t i = 0; i < 2 * LENGTH(leaves); i++)
 		if (file ==
 		    pki_host_find(m->from,
 				  arena_printf(m->arena, "%s/%s.%s", m->out->certificates_dir,
@@ -301,13 +294,12 @@ static bool is_served_by_pod(const struct making *m, const char *socket)
 
 static void find_kms_sockets(struct making *m, const struct settings *api)
 {
-	const char *text = file_text(m->from, m->from->api.encryption_config), *socket;
+	const char *text = pki_host_text(m->from, m->from->api.encryption_config), *socket;
 	struct err ignored = ERR_INIT; /* it may quote a key */
-	const struct tree *list =
-		tree_get(text ? yaml_parse(m->arena, text, strlen(text), TEXT_MAX, &ignored) : NULL,
-			 "resources");
+	const struct tree *config =
+		text ? yaml_parse(m->arena, text, strlen(text), TEXT_MAX, &ignored) : NULL;
 
-	for (const struct tree *resource = list ? list->first : NULL; resource;
+	for (const struct tree *resource = tree_first(config, "resources"); resource;
 	     resource = resource->next) {
 		for (const struct tree *at = tree_first(resource, "providers"); at; at = at->next) {
 			const char *url = tree_text(tree_at(at, "kms", "endpoint", NULL));
@@ -340,7 +332,7 @@ static void find_needs(struct making *m)
  */
 static struct tree *kubelet_flags(const struct making *m, bool as_map)
 {
-	const char *text = file_text(m->from, KUBELET_DIR "/kubeadm-flags.env");
+	const char *text = pki_host_text(m->from, KUBELET_DIR "/kubeadm-flags.env");
 	const bool same_address = text_same(m->moves[3].from, m->moves[3].to);
 	struct tree *flags = as_map ? tree_map(m->arena) : tree_list(m->arena);
 
@@ -368,7 +360,7 @@ static struct tree *kubelet_flags(const struct making *m, bool as_map)
 static int make_kubeadm_config(struct making *m, const struct rebuild *r, const char *version,
 			       unsigned port, struct err *err)
 {
-	const char *kubelet = file_text(m->from, KUBELET_DIR "/config.yaml");
+	const char *kubelet = pki_host_text(m->from, KUBELET_DIR "/config.yaml");
 	struct tree *init = tree_map(m->arena), *api = tree_map(m->arena),
 		    *node = tree_map(m->arena);
 	scoped(buf) struct buf text = BUF_INIT(TEXT_MAX);
@@ -443,8 +435,8 @@ int rebuild_make_nodes(struct rebuild *r, struct cluster *cluster, struct apiser
 
 	if (!tree_string(config, "apiVersion") || !directory)
 		return err_set(err, ERR_CONFIG, "kubeadm's ClusterConfiguration is not valid");
-	if (!file_text(&r->archive.hosts[r->archive.with_keys],
-		       arena_printf(r->arena, "%s/ca.key", directory)))
+	if (!pki_host_text(&r->archive.hosts[r->archive.with_keys],
+			   arena_printf(r->arena, "%s/ca.key", directory)))
 		return err_set(err, ERR_CONFIG,
 			       "%s/ca.key is not among the files: kubeadm would make a new CA",
 			       directory);

@@ -2,6 +2,7 @@
 #include "plugin/rebuild/rebuild.h"
 
 #include "base/yaml.h"
+#include "cluster/live_snapshot.h"
 #include "pki/collect.h"
 
 enum { READ_MS = 60 * 1000 };
@@ -44,7 +45,7 @@ static void find_old_hosts(struct rebuild *r, const struct metadata *metadata,
 }
 
 /* cluster-info has the URL that workers have joined by. */
-static const char *find_old_server(const struct rebuild *r, const char *cluster_info)
+static int find_old_server(struct rebuild *r, const char *cluster_info, struct err *err)
 {
 	const struct apiserver *api = &r->archive.hosts[r->archive.with_keys].api;
 	const char *server =
@@ -54,12 +55,14 @@ static const char *find_old_server(const struct rebuild *r, const char *cluster_
 		tree_string(parse_or_null(r->arena, r->kubeadm_config), "controlPlaneEndpoint");
 	const char *address = r->old[0].address;
 
-	if (server)
-		return server;
-	if (!endpoint || !*endpoint)
+	if (!server && (!endpoint || !*endpoint))
 		endpoint = arena_printf(r->arena, strchr(address, ':') ? "[%s]" : "%s", address);
-	server = arena_printf(r->arena, "https://%s", endpoint);
-	return url_port(server) ? server : arena_printf(r->arena, "%s:%u", server, api->port);
+	r->old_server = server ? server : arena_printf(r->arena, "https://%s", endpoint);
+	if (!server && !url_port(r->old_server))
+		r->old_server = arena_printf(r->arena, "%s:%u", r->old_server, api->port);
+	if (rebuild_server_is_plain(r->old_server))
+		return 0;
+	return err_set(err, ERR_CONFIG, "the API's URL is not valid: %.200s", r->old_server);
 }
 
 bool rebuild_is_old_holder(const struct rebuild *r, const char *holder)
@@ -123,16 +126,15 @@ static int note_backup_job(void *arg, const struct etcd_kv *kv, struct err *err)
 
 static int read_cluster(struct rebuild *r, const struct plan *plan, struct err *err)
 {
-	scoped(bolt_map) struct bolt_map map = { 0 };
-	scoped(etcd_db) struct etcd_db db = { 0 };
-	struct etcd_db_info info;
+	scoped(live_database) struct live_database data = LIVE_DATABASE_INIT;
+	struct etcd_db *db = &data.db;
 
-	if (bolt_map_open(plan->snapshot.file.fd, plan->snapshot.file.db_size, &map, err) ||
-	    etcd_db_read(&map, &db, &info, err) || etcd_db_keys_at(&db, db.revision, err))
+	if (live_database_read(&plan->snapshot.file, &data, err) ||
+	    etcd_db_keys_at(db, db->revision, err))
 		return err_in(err, "%s", plan->snapshot.shown);
 	r->kubelet_config =
-		stored_config(stored_object_find(&db, r->arena, KUBELET_CONFIG_KEY), "kubelet");
-	r->kubeadm_config = stored_config(stored_object_find(&db, r->arena, KUBEADM_CONFIG_KEY),
+		stored_config(stored_object_find(db, r->arena, KUBELET_CONFIG_KEY), "kubelet");
+	r->kubeadm_config = stored_config(stored_object_find(db, r->arena, KUBEADM_CONFIG_KEY),
 					  "ClusterConfiguration");
 	if (!r->kubeadm_config)
 		r->kubeadm_config = r->archive.kubeadm_config;
@@ -143,21 +145,18 @@ static int read_cluster(struct rebuild *r, const struct plan *plan, struct err *
 				"rebuild needs a cluster that kubeadm has made; see \"By hand\" "
 				"in docs/rebuild.md");
 	}
-	find_old_hosts(r, plan_metadata(plan), &info.members);
+	find_old_hosts(r, plan_metadata(plan), &data.info.members);
 	if (!r->old_count)
 		return err_set(err, ERR_CONFIG, "%s names no member", plan->snapshot.shown);
-	struct search search = { r, arena_printf(r->arena, "%s/leases/kube-system/", db.prefix) };
+	struct search search = { r, arena_printf(r->arena, "%s/leases/kube-system/", db->prefix) };
 	r->old_leases = tree_list(r->arena);
 	r->backup_jobs = tree_list(r->arena);
-	if (etcd_keys_each(db.keys, note_lease, &search, err) ||
-	    etcd_keys_each(db.keys, note_backup_job, &(struct search){ r, db.prefix }, err))
+	if (etcd_keys_each(db->keys, note_lease, &search, err) ||
+	    etcd_keys_each(db->keys, note_backup_job, &(struct search){ r, db->prefix }, err))
 		return err_in(err, "%s", plan->snapshot.shown);
-	r->old_server = find_old_server(
-		r,
-		stored_config(stored_object_find(&db, r->arena, CLUSTER_INFO_KEY), "kubeconfig"));
-	if (rebuild_server_is_plain(r->old_server))
-		return 0;
-	return err_set(err, ERR_CONFIG, "the API's URL is not valid: %.200s", r->old_server);
+	return find_old_server(
+		r, stored_config(stored_object_find(db, r->arena, CLUSTER_INFO_KEY), "kubeconfig"),
+		err);
 }
 
 /* *out: that entry of the ConfigMap at the key, in the arena; NULL: there is none. */
@@ -203,10 +202,7 @@ int rebuild_open_peer(struct node *node, const struct member *member, const char
 		err_set(err, ERR_CONFIG, "etcd has no ConfigMap kubeadm-config that can be read");
 		return err_hint(err, "if it was deleted: kubectl etcd-backup undelete");
 	}
-	r->old_server = find_old_server(r, cluster_info);
-	if (rebuild_server_is_plain(r->old_server))
-		return 0;
-	return err_set(err, ERR_CONFIG, "the API's URL is not valid: %.200s", r->old_server);
+	return find_old_server(r, cluster_info, err);
 }
 
 static int refuse_external(struct err *err)

@@ -18,8 +18,7 @@ enum { ASK_MS = 5000, LOGIN_MS = 15 * 1000, PEM_MAX = 256 * 1024 };
 static int open_kubeconfig(const struct kube_settings *settings, struct kube **out, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	struct err none = ERR_INIT;
-	const struct tree *contexts = kubeconfig_contexts(settings, arena, &none);
+	const struct tree *contexts = kubeconfig_contexts(settings, arena, NO_ERR);
 	const bool named = (settings->kubeconfig || settings->context) &&
 			   !text_same(settings->kubeconfig, "/dev/null");
 
@@ -120,9 +119,7 @@ static struct tree *find_old_ports(const struct rebuild *r, const struct discove
 		for (size_t i = 0; i < d->cluster.count; i++)
 			taken |= text_same(old->address, d->hosts[i].node.address);
 		for (size_t i = 0; i < 2 && !taken; i++)
-			tree_add(list,
-				 tree_new_string(r->arena, arena_printf(r->arena, "%s/%u",
-									old->address, ports[i])));
+			tree_addf(r->arena, list, "%s/%u", old->address, ports[i]);
 	}
 	return list;
 }
@@ -215,10 +212,9 @@ int rebuild_plan(const struct rebuild_settings *settings, struct rebuild *r, str
 static int check_api_is_gone(const struct kube_settings *settings, struct err *err)
 {
 	scoped(http_answer) struct http_answer answer = { 0 };
-	struct err silent = ERR_INIT;
-	scoped(kube) struct kube *kube = kube_new(settings, &silent);
+	scoped(kube) struct kube *kube = kube_new(settings, NO_ERR);
 
-	if (!kube || kube_do(kube, "/livez", NULL, deadline_in(ASK_MS), &answer, &silent))
+	if (!kube || kube_do(kube, "/livez", NULL, deadline_in(ASK_MS), &answer, NO_ERR))
 		return 0;
 	err_set(err, ERR_UNSAFE, "an old control plane still answers, at %s", kube->config.server);
 	return err_hint(err,
@@ -321,7 +317,7 @@ void rebuild_show(const struct rebuild *r, const struct plan *plan, struct disco
 {
 	const struct metadata *metadata = plan_metadata(plan);
 	const char *doubt = signer_doubt(&plan->snapshot, d), *gone = NULL;
-	char when[21] = "an unknown time", size[16];
+	char when[21] = "an unknown time";
 
 	if (metadata)
 		time_text(metadata->taken_at, when);
@@ -329,9 +325,9 @@ void rebuild_show(const struct rebuild *r, const struct plan *plan, struct disco
 		     "snapshot of %s.",
 		     d->cluster.name, d->cluster.kubernetes_version, d->cluster.count,
 		     d->cluster.count == 1 ? "" : "s", when);
-	size_text(plan->snapshot.file.db_size, size);
 	print_plan_line("snapshot", "revision %llu, %s; everything written since is lost",
-			(unsigned long long)plan->ctx.snapshot_revision, size);
+			(unsigned long long)plan->ctx.snapshot_revision,
+			SIZE_TEXT(plan->snapshot.file.db_size));
 	if (plan->snapshot.recovery)
 		recovery_show(plan->snapshot.recovery);
 	if (metadata && metadata->degraded)

@@ -66,15 +66,6 @@ static int refuse_split(const struct replace_facts *f, size_t first, const char 
 			"--ignore-check history");
 }
 
-static int refuse_no_peer(const struct replace_facts *f, const struct replace_choice *c,
-			  struct err *err)
-{
-	err_set(err, ERR_UNSAFE,
-		"no other member works, so %s may have the only copy of the data%s", f->node,
-		describe_unfit(f, c));
-	return err_hint(err, "repair node needs a quorum of the other members; " HINT_RECOVER);
-}
-
 int replace_choose_peers(const struct replace_facts *f, bool ignores_history,
 			 struct replace_choice *c, struct err *err)
 {
@@ -88,8 +79,13 @@ int replace_choose_peers(const struct replace_facts *f, bool ignores_history,
 		if (works(&d->hosts[i]) &&
 		    (first == none || !are_together(&d->hosts[i], &f->found)))
 			first = i;
-	if (first == none)
-		return refuse_no_peer(f, c, err);
+	if (first == none) {
+		err_set(err, ERR_UNSAFE,
+			"no other member works, so %s may have the only copy of the data%s",
+			f->node, describe_unfit(f, c));
+		return err_hint(err,
+				"repair node needs a quorum of the other members; " HINT_RECOVER);
+	}
 	if (member_serves(&f->found) && !are_together(&f->found, &d->hosts[first]) &&
 	    !ignores_history)
 		return refuse_split(f, first, f->node, &f->found, err);
@@ -244,17 +240,13 @@ static int check_peers_agree(const struct replace_facts *f, struct err *err)
 	return 0;
 }
 
-static bool is_healthy(const struct replace_facts *f, const struct replace_choice *c)
-{
-	return works(&f->found) && are_together(&f->found, &f->others->hosts[c->first_peer]) &&
-	       is_listed(f, f->found.status.member_id);
-}
-
 int replace_choose_old(const struct replace_facts *f, struct replace_choice *c, struct err *err)
 {
 	if (check_peers_agree(f, err))
 		return -1;
-	c->is_healthy = is_healthy(f, c);
+	c->is_healthy = works(&f->found) &&
+			are_together(&f->found, &f->others->hosts[c->first_peer]) &&
+			is_listed(f, f->found.status.member_id);
 	if (c->is_healthy) {
 		err_set(err, ERR_UNSAFE,
 			f->found.hash_fault

@@ -51,10 +51,8 @@ static bool is_still_listed(const struct replace *r)
 /* A member that has started empty may have been stopped since. */
 static bool is_emptied(struct replace *r)
 {
-	const struct host *own = &r->own.hosts[0];
-
 	database_files_survey(&r->own, false);
-	return member_state(own) == MEMBER_EMPTIED;
+	return member_state(&r->own.hosts[0]) == MEMBER_EMPTIED;
 }
 
 const char *replace_describe_histories(const struct replace *r)

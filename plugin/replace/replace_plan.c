@@ -116,11 +116,10 @@ static int read_data_cluster(struct node *node, void *arg, struct err *err)
 	struct replace *r = arg;
 	const struct member *m = &r->own.cluster.members[0];
 	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
-	struct err unread = ERR_INIT;
 
 	(void)err;
 	if (probe_wal_ids(node, wal, deadline_in(ASK_MS), &r->data_member, &r->data_cluster,
-			  &unread))
+			  NO_ERR))
 		r->data_cluster = 0;
 	return 0;
 }
@@ -222,7 +221,7 @@ static struct tree *make_join(struct replace *r)
 	for (size_t i = 0; i < r->facts.listed.count; i++) {
 		const unsigned long long id = r->facts.listed.list[i].id;
 		if (r->choice.is_old[i])
-			tree_add(old, tree_new_string(arena, arena_printf(arena, "%llx", id)));
+			tree_addf(arena, old, "%llx", id);
 	}
 	tree_set_id(arena, join, "clusterID", d->hosts[r->choice.first_peer].status.cluster_id);
 	tree_set(arena, join, "peers", peers);

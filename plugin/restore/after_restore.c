@@ -115,7 +115,8 @@ void after_restore_ask(struct plan *plan, const struct discovery *discovery)
 		after->nodes_known = !after_restore_names(discovery, order[i], KUBE_NODES_BELOW,
 							  deadline_in(ASK_MS), &nodes, NO_ERR);
 		if (after->nodes_known)
-			after_restore_rights_ask(after, discovery, order[i], deadline_in(ASK_MS));
+			after_restore_names(discovery, order[i], KUBEADM_BINDINGS,
+					    deadline_in(ASK_MS), &after->bindings, NO_ERR);
 	}
 	if (after->nodes_known)
 		after->new_nodes = name_set_minus(&nodes, &after->carried.nodes, plan->arena);
@@ -193,16 +194,6 @@ static void show_hazards(const struct plan *plan)
 		print_plan_line("kubeadm", "%s", kubeadm);
 }
 
-static void show_nodes(const struct after_restore *after, const struct discovery *discovery)
-{
-	if (after->new_nodes.count)
-		print_plan_line("kubelets",
-				"to be restarted on %zu nodes that joined after the "
-				"snapshot: %s",
-				after->new_nodes.count,
-				name_set_text(&after->new_nodes, SHOWN, discovery->arena));
-}
-
 void after_restore_show(const struct plan *plan, const struct discovery *discovery, bool wide)
 {
 	const struct after_restore *after = &plan->after;
@@ -236,6 +227,11 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 				name_set_text(&after->stale_apis, SHOWN, plan->arena));
 	show_hazards(plan);
 	after_restore_joined_show(plan);
-	show_nodes(after, discovery);
+	if (after->new_nodes.count)
+		print_plan_line("kubelets",
+				"to be restarted on %zu nodes that joined after the "
+				"snapshot: %s",
+				after->new_nodes.count,
+				name_set_text(&after->new_nodes, SHOWN, discovery->arena));
 	after_restore_rights_show(after);
 }

@@ -89,12 +89,9 @@ const char *after_restore_kubeadm(const struct after_restore *after, const struc
 				  struct arena *arena);
 
 /*
- * kubeadm's ClusterRoleBindings that an older snapshot lacks: _ask looks whether the cluster has
- * them now; _show says in the plan, and _end after the run, what does not work without them and how
- * to make them again.
+ * kubeadm's ClusterRoleBindings that an older snapshot lacks: _show says in the plan, and _end
+ * after the run, what does not work without them and how to make them again.
  */
-void after_restore_rights_ask(struct after_restore *after, const struct discovery *discovery,
-			      size_t member, uint64_t deadline);
 void after_restore_rights_show(const struct after_restore *after);
 void after_restore_rights_end(const struct after_restore *after);
 

@@ -209,14 +209,14 @@ static struct name_set read_names(const char *list, struct arena *arena)
 	return set;
 }
 
-static void register_new_nodes(const struct plan_settings *settings, const char *unknown_nodes,
+static void register_new_nodes(const char *kubelets, const char *unknown_nodes,
 			       const struct discovery *discovery)
 {
 	struct arena *arena = discovery->arena;
 	struct name_set done = { .count = 0 }, all = read_names(unknown_nodes, arena);
 	struct err err = ERR_INIT;
 
-	if (restart_kubelets(settings->restart_kubelets, discovery, &done, &err))
+	if (restart_kubelets(kubelets, discovery, &done, &err))
 		print_warning("%s", err.text);
 	if (done.count)
 		wait_for_nodes(&done, discovery);
@@ -253,10 +253,9 @@ void after_restore_end(const struct plan_settings *settings, struct plan *plan,
 		print_warning("%s", kubeadm);
 	say_hash(&plan->ctx, plan->arena);
 	wait_for_leases(&after->stale_apis, discovery);
-	struct plan_settings named = *settings;
-	if (!named.restart_kubelets)
-		named.restart_kubelets = tree_string(plan->own, "restartKubelets");
-	register_new_nodes(&named, plan->ctx.nodes_joined_later, discovery);
+	register_new_nodes(settings->restart_kubelets ? settings->restart_kubelets
+						      : tree_string(plan->own, "restartKubelets"),
+			   plan->ctx.nodes_joined_later, discovery);
 	after_restore_rights_end(after);
 	if (after->returning_nodes.count)
 		print_notice("Deleted nodes have reappeared.  If their machines are gone, remove "

@@ -22,7 +22,6 @@ static const struct right {
 	  "kubectl create clusterrolebinding kubeadm:apiserver-kubelet-client "
 	  "--clusterrole=system:kubelet-api-admin --user=kube-apiserver-kubelet-client" },
 };
-enum { RIGHTS = sizeof(rights) / sizeof(rights[0]) };
 
 static bool is_lost(const struct after_restore *after, const struct right *right)
 {
@@ -30,16 +29,9 @@ static bool is_lost(const struct after_restore *after, const struct right *right
 	       !name_set_has(&after->carried.bindings, right->name);
 }
 
-void after_restore_rights_ask(struct after_restore *after, const struct discovery *discovery,
-			      size_t member, uint64_t deadline)
-{
-	after_restore_names(discovery, member, KUBEADM_BINDINGS, deadline, &after->bindings,
-			    NO_ERR);
-}
-
 void after_restore_rights_show(const struct after_restore *after)
 {
-	for (size_t i = 0; i < RIGHTS; i++) {
+	for (size_t i = 0; i < LENGTH(rights); i++) {
 		if (!is_lost(after, &rights[i]))
 			continue;
 		print_plan_line("rights",
@@ -52,7 +44,7 @@ void after_restore_rights_show(const struct after_restore *after)
 
 void after_restore_rights_end(const struct after_restore *after)
 {
-	for (size_t i = 0; i < RIGHTS; i++)
+	for (size_t i = 0; i < LENGTH(rights); i++)
 		if (is_lost(after, &rights[i]))
 			print_notice("%s: the snapshot had no ClusterRoleBinding kubeadm:%s.  "
 				     "To create it: %s",

@@ -9,6 +9,7 @@
 
 enum { KNOCK_MS = 3 * 1000, LOGIN_MS = 10 * 1000 };
 
+#define HINT_ASSUME "if you are sure that the node is off, add --assume-down.  If it still runs, %s"
 #define HINT_ALL                                                                \
 	"name all nodes, or bring the one that is down back; browse, extract, " \
 	"and drill --local can do without it"
@@ -55,20 +56,23 @@ static bool cluster_has(const struct cluster *cluster, const char *name)
 	return false;
 }
 
-static void add_missing(struct missing_list *all, const struct discovery *discovery,
-			const char *name, const char *peer_url)
+/* Members of one kubeadm cluster have the same ports. */
+static struct missing missing_at(const struct discovery *d, const char *name, const char *host,
+				 const char *peer_url)
 {
-	const struct host *first = &discovery->hosts[0];
+	const unsigned client = url_port(d->cluster.members[0].client_url);
+	const unsigned api = d->hosts[0].has_api ? d->hosts[0].api.port : 6443;
 
+	return (struct missing){ name, host, { url_port(peer_url), client, api } };
+}
+
+static void add_missing(struct missing_list *all, const struct discovery *d, const char *name,
+			const char *peer_url)
+{
 	if (all->count == CLUSTER_MEMBERS_MAX)
 		return;
 	scoped(mem) char *host = url_host(peer_url);
-	struct missing *missing = &all->list[all->count++];
-	*missing = (struct missing){ .name = name, .host = arena_strdup(discovery->arena, host) };
-	/* members of one kubeadm cluster have the same ports */
-	missing->ports[0] = url_port(peer_url);
-	missing->ports[1] = url_port(discovery->cluster.members[0].client_url);
-	missing->ports[2] = first->has_api ? first->api.port : 6443;
+	all->list[all->count++] = missing_at(d, name, arena_strdup(d->arena, host), peer_url);
 }
 
 /*
@@ -179,17 +183,6 @@ static int check_node_is_down(struct node *node, bool *silent, struct err *err)
 			     "what is left.  Or add that node to --nodes");
 }
 
-static int hint_missing(const struct without_settings *without, const char *names, bool one,
-			struct err *err)
-{
-	if (!without->offered)
-		return err_hint(err, HINT_ALL);
-	const bool nameless = strstr(names, "://") && without->names_unstarted;
-	return err_hint(err, "add %s to --nodes; if %s never return: --without %s",
-			one ? "its node" : "their nodes", one ? "it will" : "they will",
-			nameless ? "MEMBER" : names);
-}
-
 /* --without must name all of them.  One error names those that it does not. */
 static int check_all_in_without(const struct without_settings *without, struct arena *arena,
 				const struct missing_list *all, struct err *err)
@@ -217,7 +210,12 @@ static int check_all_in_without(const struct without_settings *without, struct a
 			"members %s are on none of the nodes: they and their API servers would "
 			"keep serving the old data",
 			shown);
-	return hint_missing(without, names, unnamed == 1, err);
+	if (!without->offered)
+		return err_hint(err, HINT_ALL);
+	const bool nameless = strstr(names, "://") && without->names_unstarted;
+	return err_hint(err, "add %s to --nodes; if %s never return: --without %s",
+			unnamed == 1 ? "its node" : "their nodes",
+			unnamed == 1 ? "it will" : "they will", nameless ? "MEMBER" : names);
 }
 
 /*
@@ -254,10 +252,7 @@ static int check_down(const struct without_settings *without, const struct disco
 		return 0;
 	}
 	err_in(err, "cannot tell whether etcd runs on %s", missing->name);
-	return err_hint(
-		err,
-		"if you are sure that the node is off, add --assume-down.  If it still runs, %s",
-		if_it_runs);
+	return err_hint(err, HINT_ASSUME, if_it_runs);
 }
 
 int missing_member_check_down(const struct without_settings *without,
@@ -281,15 +276,11 @@ static int check_left_out_nodes(const struct without_settings *without,
 				const struct discovery *discovery, struct left_out *left_out,
 				struct err *err)
 {
-	const struct host *found = &discovery->hosts[0];
-	const struct member *first = &discovery->cluster.members[0];
-
 	for (size_t i = 0; i < discovery->left_out.count; i++) {
 		const struct member *m = &discovery->left_out.members[i];
-		struct missing missing = { m->name ? m->name : m->node,
-					   m->address,
-					   { url_port(first->peer_url), url_port(first->client_url),
-					     found->has_api ? found->api.port : 6443 } };
+		struct missing missing =
+			missing_at(discovery, m->name ? m->name : m->node, m->address,
+				   discovery->cluster.members[0].peer_url);
 		if (m->address && !left_out_has(left_out, missing.name) &&
 		    check_down(without, discovery, &missing, left_out, err))
 			return -1;
@@ -388,15 +379,15 @@ int missing_members_check(const struct without_settings *without, struct discove
 		else
 			first = own;
 	}
-	if (!first.code &&
-	    check_other_apiservers(without, discovery, metadata, &all, left_out, err))
+	if (first.code) {
+		*err = first;
 		return -1;
-	if (!first.code)
-		return discover_has_member_list(discovery)
-			       ? 0
-			       : check_left_out_nodes(without, discovery, left_out, err);
-	*err = first;
-	return -1;
+	}
+	if (check_other_apiservers(without, discovery, metadata, &all, left_out, err))
+		return -1;
+	return discover_has_member_list(discovery)
+		       ? 0
+		       : check_left_out_nodes(without, discovery, left_out, err);
 }
 
 /* For a member whose node is not known, so that nobody could look there. */
@@ -414,10 +405,7 @@ static int check_assumed_down(const struct without_settings *without, struct are
 	err_set(err, ERR_UNSAFE,
 		"cannot check that %s is down: no member answers, and its address is unknown",
 		name);
-	return err_hint(
-		err,
-		"if you are sure that the node is off, add --assume-down.  If it still runs, %s",
-		if_it_runs);
+	return err_hint(err, HINT_ASSUME, if_it_runs);
 }
 
 int missing_members_unseen(const struct without_settings *without,

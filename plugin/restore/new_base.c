@@ -75,7 +75,7 @@ struct tree *new_base_plan(const struct save_settings *given,
 	store.s3.ca_file = file_absolute(arena, store.s3.ca_file);
 	if (!store.cluster_name && encryption)
 		store.cluster_name = restored->metadata.cluster.name;
-	for (size_t i = 0; i < sizeof(store_fields) / sizeof(store_fields[0]); i++)
+	for (size_t i = 0; i < LENGTH(store_fields); i++)
 		tree_set_string(arena, base, store_fields[i].key, *store_field(&store, i));
 	for (size_t i = 0; i < given->encrypt_to.count; i++)
 		if (strncmp(given->encrypt_to.items[i], "age1", 4) == 0) /* never a secret key */
@@ -103,7 +103,7 @@ void new_base_save(const struct save_settings *given, const struct discover_sett
 
 	if (!base && !(base = new_base_plan(given, access, plan)))
 		return;
-	for (size_t i = 0; i < sizeof(store_fields) / sizeof(store_fields[0]); i++)
+	for (size_t i = 0; i < LENGTH(store_fields); i++)
 		*store_field(&store, i) = tree_string(base, store_fields[i].key);
 	store.from = NULL;
 	settings.recipients_file = tree_string(base, "recipientsFile");

@@ -3,6 +3,7 @@
 #include "cluster/database_files.h"
 #include "cluster/etcd_versions.h"
 #include "cluster/fingerprints.h"
+#include "cluster/live_snapshot.h"
 #include "cluster/member_state.h"
 #include "cluster/signer_check.h"
 #include "kube/kube_api.h"
@@ -125,15 +126,11 @@ int plan_open_made(const struct plan_settings *settings, struct plan *plan, stru
 
 int plan_read_keys(struct plan *plan, struct err *err)
 {
-	const struct snapshot_file *file = &plan->snapshot.file;
-	scoped(bolt_map) struct bolt_map map = { 0 };
-	scoped(etcd_db) struct etcd_db db = { 0 };
-	struct etcd_db_info info;
+	scoped(live_database) struct live_database data = LIVE_DATABASE_INIT;
 
-	if (!bolt_map_open(file->fd, file->db_size, &map, err) &&
-	    !etcd_db_read(&map, &db, &info, err) &&
-	    !etcd_db_restored_hash(&db, &plan->ctx.snapshot_hash, err) &&
-	    !kube_hazards_read(&db, plan->arena, &plan->after.hazards, err))
+	if (!live_database_read(&plan->snapshot.file, &data, err) &&
+	    !etcd_db_restored_hash(&data.db, &plan->ctx.snapshot_hash, err) &&
+	    !kube_hazards_read(&data.db, plan->arena, &plan->after.hazards, err))
 		return 0;
 	err_in(err, "%s", plan->snapshot.shown);
 	return snapshot_hint_damaged(err);
@@ -484,15 +481,15 @@ struct tree *plan_header(const struct plan *plan)
 	tree_set_string(arena, header, "cluster", ctx->cluster->name);
 	if (plan->snapshot.shown)
 		tree_set_string(arena, header, "snapshot", plan->snapshot.shown);
-	if (plan->snapshot.recovery) {
+	const struct recovery *point = plan->snapshot.recovery;
+	if (point) {
 		struct tree *recovery = tree_map(arena);
-		tree_set_string(
-			arena, recovery, "at",
-			ctx->catch_up_after.index
-				? arena_printf(arena, "last%s", plan->snapshot.recovery->suffix)
-				: plan->snapshot.recovery->at);
-		tree_set_string(arena, recovery, "snapshot", plan->snapshot.recovery->name);
-		tree_set_string(arena, recovery, "from", plan->snapshot.recovery->from);
+		tree_set_string(arena, recovery, "at",
+				ctx->catch_up_after.index
+					? arena_printf(arena, "last%s", point->suffix)
+					: point->at);
+		tree_set_string(arena, recovery, "snapshot", point->name);
+		tree_set_string(arena, recovery, "from", point->from);
 		tree_set(arena, header, "recoveryPoint", recovery);
 	}
 	tree_set_string(arena, header, "snapshotSHA256", ctx->snapshot_sha256);

@@ -16,13 +16,12 @@ static int read_encryption(const struct discovery *d, size_t host, const char *s
 {
 	const char *path = d->hosts[host].api.encryption_config;
 	scoped(buf) struct buf text = BUF_SECRET(MANIFEST_MAX);
-	struct err unquoted = ERR_INIT;
 
 	if (!saved && path &&
 	    node_read(fleet_node(d->fleet, host), path, deadline_in(READ_MS), &text, err))
 		return err_in(err, "%s", d->hosts[host].node.name);
 	saved = saved ? saved : buf_str(&text);
-	*out = yaml_parse(secret, saved, strlen(saved), MANIFEST_MAX, &unquoted);
+	*out = yaml_parse(secret, saved, strlen(saved), MANIFEST_MAX, NO_ERR);
 	if (tree_get(*out, "resources"))
 		return 0;
 	return err_set(err, ERR_CONFIG,

@@ -43,15 +43,6 @@ static struct tree *steps_list(struct arena *arena, const struct playbook *book)
 	return steps;
 }
 
-static const char *left_out_text(struct arena *arena, const struct left_out *left_out)
-{
-	const char *message = "";
-
-	for (size_t i = 0; i < left_out->count; i++)
-		message = arena_join_list(arena, message, " ", left_out->list[i].message);
-	return message;
-}
-
 struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 			   const struct preflight *checks)
 {
@@ -84,8 +75,11 @@ struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 			cluster_hosts_text(plan->ctx.cluster, plan->ctx.cluster->count, arena));
 	if (plan->old_manifests)
 		tree_set_string(arena, doc, "manifests", plan->old_manifests);
-	if (plan->left_out.count)
-		tree_set_string(arena, doc, "leftOut", left_out_text(arena, &plan->left_out));
+	const char *left_out = NULL;
+	for (size_t i = 0; i < plan->left_out.count; i++)
+		left_out = arena_join_list(arena, left_out, " ", plan->left_out.list[i].message);
+	if (left_out)
+		tree_set_string(arena, doc, "leftOut", left_out);
 	if (plan->ctx.keeps_running)
 		tree_set_bool(arena, doc, "keepRunning", true);
 	if (plan->back.is_compared)
@@ -101,9 +95,8 @@ struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 }
 
 /* Adds one difference to the error, as far as there is room. */
-static void add_difference(struct err *err, const char *where, const char *fmt, ...)
-	__attribute__((format(printf, 3, 4)));
-static void add_difference(struct err *err, const char *where, const char *fmt, ...)
+__attribute__((format(printf, 3, 4))) static void add_difference(struct err *err, const char *where,
+								 const char *fmt, ...)
 {
 	char was[sizeof(err->text)], message[sizeof(err->text)];
 	bool first = !err->code;
@@ -146,16 +139,14 @@ static void compare_members(struct cluster *now, const struct tree *members, str
 /* A plan whose dry run failed may lack members: refuse it. */
 static int check_dry_run_passed(const struct tree *checks, struct err *err)
 {
-	for (const struct tree *at = checks ? checks->first : NULL; at; at = at->next) {
-		const char *node = tree_string(at, "node"), *check = tree_string(at, "check");
-		if (!text_same(tree_string(at, "result"), "failed"))
-			continue;
-		err_set(err, ERR_UNSAFE, "the plan is from a dry run that failed: %s%s%s",
-			node ? node : "", node ? ": " : "", check ? check : "?");
-		return err_hint(err, "fix that, and make a new plan: restore --dry-run=server -o "
-				     "yaml");
-	}
-	return 0;
+	const struct tree *failed = tree_find(checks, "result", "failed");
+	const char *node = tree_string(failed, "node"), *check = tree_string(failed, "check");
+
+	if (!failed)
+		return 0;
+	err_set(err, ERR_UNSAFE, "the plan is from a dry run that failed: %s%s%s", node ? node : "",
+		node ? ": " : "", check ? check : "?");
+	return err_hint(err, "fix that, and make a new plan: restore --dry-run=server -o yaml");
 }
 
 int plan_compare(const struct plan *plan, const char *path, struct err *err)

@@ -26,7 +26,9 @@ static bool has_leader(const struct discovery *discovery)
 
 void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 {
-	uint64_t before = plan->ctx.snapshot_revision, now = discover_newest_revision(discovery);
+	const uint64_t before = plan->ctx.snapshot_revision;
+	const unsigned long long now = discover_newest_revision(discovery);
+	const char *since = plan->snapshot.recovery ? "recovery point" : "snapshot";
 
 	if (!plan->ctx.nodes) /* no node was asked */
 		return;
@@ -41,27 +43,23 @@ void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 	else if (plan->ctx.catch_up_after.index)
 		print_plan_line("now",
 				"revision %llu: all that is written until etcd stops is kept, too",
-				(unsigned long long)now);
+				now);
 	/* After a clean, nobody knows which numbers a restore has skipped. */
 	else if (now > before && (plan->lost_changes >= BUMP_MARGIN || plan->ctx.keeps_running))
-		print_plan_line("now", "revision %llu: all changes since the %s will be lost%s",
-				(unsigned long long)now,
-				plan->snapshot.recovery ? "recovery point" : "snapshot",
-				plan->ctx.keeps_running ? ", except for the records that are kept"
-							: "");
+		print_plan_line(
+			"now", "revision %llu: all changes since the %s will be lost%s", now, since,
+			plan->ctx.keeps_running ? ", except for the records that are kept" : "");
 	else if (now > before)
 		print_plan_line("now",
 				"revision %llu: %llu change%s since the %s will be lost "
 				"(leases and events included), and all later ones",
-				(unsigned long long)now, (unsigned long long)plan->lost_changes,
-				plan->lost_changes == 1 ? "" : "s",
-				plan->snapshot.recovery ? "recovery point" : "snapshot");
+				now, (unsigned long long)plan->lost_changes,
+				plan->lost_changes == 1 ? "" : "s", since);
 	else if (plan->snapshot.recovery)
-		print_plan_line("now", "revision %llu: no member has more",
-				(unsigned long long)now);
+		print_plan_line("now", "revision %llu: no member has more", now);
 	else
 		print_plan_line(
-			"now", "revision %llu%s", (unsigned long long)now,
+			"now", "revision %llu%s", now,
 			now == before
 				? ": nothing was written since the snapshot"
 				: ", lower than the snapshot's: etcd has lost its data, or older "
@@ -158,7 +156,7 @@ void plan_show(const struct plan *plan, const struct discovery *discovery, bool 
 	const struct cluster *cluster = &discovery->cluster;
 	const char *doubt = signer_doubt(&plan->snapshot, discovery);
 	const struct recovery *recovery = plan->snapshot.recovery;
-	char when[32] = "an unknown time", size[16];
+	char when[32] = "an unknown time";
 	struct err other = ERR_INIT;
 
 	const uint64_t taken_at =
@@ -175,12 +173,12 @@ void plan_show(const struct plan *plan, const struct discovery *discovery, bool 
 		     "%s of %s.",
 		     cluster->name, cluster->count, cluster->count == 1 ? "" : "s",
 		     recovery ? "state" : "snapshot", when);
-	size_text(plan->snapshot.file.db_size, size);
 	if (recovery)
 		recovery_show(recovery);
 	else
 		print_plan_line("snapshot", "revision %llu, %s",
-				(unsigned long long)plan->ctx.snapshot_revision, size);
+				(unsigned long long)plan->ctx.snapshot_revision,
+				SIZE_TEXT(plan->snapshot.file.db_size));
 	if (plan->snapshot.has_metadata && plan->snapshot.metadata.degraded)
 		print_plan_line("WARNING",
 				"it was taken with --allow-degraded: %s; it may be stale "

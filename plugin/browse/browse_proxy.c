@@ -42,11 +42,8 @@ static bool connection_in_use(const struct connection *c)
 
 static void connection_end(struct connection *c)
 {
-	if (c->client >= 0)
-		close(c->client);
-	if (c->tunnel_fd >= 0)
-		close(c->tunnel_fd);
-	c->client = c->tunnel_fd = -1;
+	file_close(&c->client);
+	file_close(&c->tunnel_fd);
 	node_tunnel_close(&c->node);
 	mem_wipe(&c->to_node, sizeof(c->to_node));
 	mem_wipe(&c->to_client, sizeof(c->to_client));
@@ -91,20 +88,17 @@ unsigned browse_proxy_port(const struct browse_proxy *proxy)
 /* Prefers an idle connection, whose SSH session may still be open.  NULL: all are in use. */
 static struct connection *find_free_connection(struct browse_proxy *proxy)
 {
-	struct connection **unused = NULL;
-
 	for (size_t i = 0; i < CONNECTIONS_MAX; i++) {
-		if (!proxy->connections[i])
-			unused = unused ? unused : &proxy->connections[i];
-		else if (!connection_in_use(proxy->connections[i]))
-			return proxy->connections[i];
+		struct connection *c = proxy->connections[i];
+		if (!c) { /* the slots fill in order, so no idle one follows */
+			c = proxy->connections[i] = mem_zalloc(sizeof(*c));
+			c->client = c->tunnel_fd = -1;
+			node_ssh_init(&c->node, proxy->name, proxy->address, &proxy->settings);
+		}
+		if (!connection_in_use(c))
+			return c;
 	}
-	if (!unused)
-		return NULL;
-	*unused = mem_zalloc(sizeof(**unused));
-	(*unused)->client = (*unused)->tunnel_fd = -1;
-	node_ssh_init(&(*unused)->node, proxy->name, proxy->address, &proxy->settings);
-	return *unused;
+	return NULL;
 }
 
 static int open_tunnel(const struct browse_proxy *proxy, struct connection *c, struct err *err)
@@ -127,7 +121,7 @@ static int connect_tunnel(const struct http_carrier *tunnel)
 
 	if (fd >= 0 && connect(fd, (const struct sockaddr *)to, sizeof(*to)) &&
 	    errno != EINPROGRESS)
-		fd_scoped(&fd), fd = -1;
+		file_close(&fd);
 	return fd;
 }
 
@@ -182,12 +176,10 @@ static void forward_connection(const struct browse_proxy *proxy, struct connecti
 
 	do {
 		copied = false;
-		if (c->tunnel.step(c->tunnel.arg, &err)) {
+		const int failed = c->tunnel.step(c->tunnel.arg, &err);
+		if (failed)
 			print_warning("%s: %s", proxy->name, err.text);
-			connection_end(c);
-			return;
-		}
-		if (!copy_bytes(c->tunnel_fd, c->client, &c->to_client, &copied) ||
+		if (failed || !copy_bytes(c->tunnel_fd, c->client, &c->to_client, &copied) ||
 		    !copy_bytes(c->client, c->tunnel_fd, &c->to_node, &copied)) {
 			connection_end(c);
 			return;
@@ -246,7 +238,6 @@ void browse_proxy_close(struct browse_proxy *proxy)
 			node_ssh_release(&c->node);
 		free(c);
 	}
-	if (proxy->listen_fd >= 0)
-		close(proxy->listen_fd);
+	file_close(&proxy->listen_fd);
 	free(proxy);
 }

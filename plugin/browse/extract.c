@@ -2,10 +2,10 @@
 
 #include <ctype.h>
 
-static void remove_key(struct tree *map, const char *key)
+static void remove_keys(struct tree *map, const char *keys)
 {
 	for (struct tree **at = &map->first; *at;) {
-		if (strcmp((*at)->key, key) == 0)
+		if (text_among((*at)->key, keys))
 			*at = (*at)->next;
 		else
 			at = &(*at)->next;
@@ -14,23 +14,12 @@ static void remove_key(struct tree *map, const char *key)
 
 void extract_strip(struct tree *object)
 {
-	static const char *const keys[] = { "uid",
-					    "resourceVersion",
-					    "generation",
-					    "managedFields",
-					    "creationTimestamp",
-					    "selfLink",
-					    "deletionTimestamp",
-					    "deletionGracePeriodSeconds",
-					    "ownerReferences" };
-
-	remove_key(object, "status");
-	for (struct tree *at = object->first; at; at = at->next) {
-		if (strcmp(at->key, "metadata") != 0 || at->kind != TREE_MAP)
-			continue;
-		for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
-			remove_key(at, keys[i]);
-	}
+	remove_keys(object, " status ");
+	for (struct tree *at = object->first; at; at = at->next)
+		if (text_same(at->key, "metadata") && at->kind == TREE_MAP)
+			remove_keys(at, " uid resourceVersion generation managedFields "
+					"creationTimestamp selfLink deletionTimestamp "
+					"deletionGracePeriodSeconds ownerReferences ");
 }
 
 static bool is_path_part(const char *text, size_t len)

@@ -95,7 +95,7 @@ static int check_own_steps(const struct plan *plan, const struct earlier_run *ea
 static int remove_run(const struct drill_settings *settings, const char *run, const char *where,
 		      struct err *err)
 {
-	scoped(discovery) struct discovery discovery = { .arena = NULL };
+	scoped(discovery) struct discovery discovery = { .named_nodes = where };
 	scoped(plan) struct plan plan = { .arena = NULL };
 	struct playbook book;
 	struct earlier_run earlier;
@@ -103,7 +103,6 @@ static int remove_run(const struct drill_settings *settings, const char *run, co
 					   .print = settings->print,
 					   .timeout_ms = settings->timeout_ms };
 
-	discovery.named_nodes = where;
 	plan_begin(&plan);
 	discovery.named_nodes_only = where != NULL;
 	print_notice("Drill %s is dead: removing what it left.", run);

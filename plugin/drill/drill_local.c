@@ -23,7 +23,6 @@ static int check_room(const struct drill *d, struct scratch *s, struct err *err)
 	const uint64_t members = d->report.members, db_size = d->plan.snapshot.file.db_size;
 	uint64_t ignored;
 	bool in_memory;
-	char has[16], needs[16];
 
 	if (temp_dir_free_space(s->local, &ignored, &in_memory, err) ||
 	    s->driver->check_disk(s, members * (db_size + WAL_BYTES), 0, err))
@@ -31,10 +30,9 @@ static int check_room(const struct drill *d, struct scratch *s, struct err *err)
 	const uint64_t room = memory_room(""), need = members * (scratch_etcd_memory(db_size) +
 								 (in_memory ? WAL_BYTES : 0));
 	if (room < need) {
-		size_text(room, has);
-		size_text(need, needs);
-		err_set(err, ERR_FILE, "%s of memory is available, but %s are needed%s%s", has,
-			needs, in_memory ? " with the data in " : "", in_memory ? s->local : "");
+		err_set(err, ERR_FILE, "%s of memory is available, but %s are needed%s%s",
+			SIZE_TEXT(room), SIZE_TEXT(need), in_memory ? " with the data in " : "",
+			in_memory ? s->local : "");
 		return err_hint(
 			err,
 			"%s%sdrill on a machine with more memory, or without --local on the nodes",

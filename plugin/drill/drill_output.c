@@ -15,7 +15,6 @@ static bool is_etcd_proof(const struct drill_proof *proof)
 
 static void print_report(const struct drill_report *r, bool wide)
 {
-	char age[16] = "";
 	uint64_t all = 0;
 
 	if (!wide && !r->error)
@@ -31,10 +30,8 @@ static void print_report(const struct drill_report *r, bool wide)
 	if (r->forecast_ms)
 		print_field("forecast", "a real restore would stop the API for about %llu s",
 			    (unsigned long long)(r->forecast_ms + 500) / 1000);
-	if (r->taken_at && !r->error) {
-		time_ago(r->at, r->taken_at, age);
-		print_field("age", "the snapshot is %s old", age);
-	}
+	if (r->taken_at && !r->error)
+		print_field("age", "the snapshot is %s old", TIME_AGO(r->at, r->taken_at));
 	if (!r->error)
 		print_line(
 			"drilled %s: revision %llu, %llu member%s of etcd %s, %llu.%llu s: passed",

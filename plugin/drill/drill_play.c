@@ -3,20 +3,6 @@
 
 enum { STATUS_LEFT = 5 };
 
-/* A failed drill's report lists no proofs; only the --report page shows how far it got. */
-static void fill_reports(struct drill *d, bool good)
-{
-	drill_results_nodes(&d->plan, &d->report);
-	if (good)
-		drill_results_checks(&d->plan, &d->discovery, &d->progress, &d->report);
-	if (good && d->plan.ctx.drill->api)
-		d->report.forecast_ms = drill_results_forecast(&d->plan, &d->progress);
-	drill_results_steps(&d->progress, &d->report);
-	d->shown = d->report;
-	if (!good)
-		drill_results_checks(&d->plan, &d->discovery, &d->progress, &d->shown);
-}
-
 int drill_play_and_undo(struct plan *plan, struct play *play, struct progress *progress,
 			drill_work_fn *work, void *arg, struct report *page, struct err *err)
 {
@@ -73,7 +59,17 @@ int drill_play(struct drill *d, const struct playbook *book, struct err *err)
 		return status;
 	for (size_t i = 0; i < cluster_host_count(d->plan.ctx.cluster); i++)
 		d->report.snapshot_at_fault |= d->plan.nodes[i].drill.snapshot_at_fault;
-	fill_reports(d, d->progress.cleaning_up);
+	const bool good = d->progress.cleaning_up;
+	/* A failed drill's report lists no proofs; only the --report page shows how far it got. */
+	drill_results_nodes(&d->plan, &d->report);
+	if (good)
+		drill_results_checks(&d->plan, &d->discovery, &d->progress, &d->report);
+	if (good && d->plan.ctx.drill->api)
+		d->report.forecast_ms = drill_results_forecast(&d->plan, &d->progress);
+	drill_results_steps(&d->progress, &d->report);
+	d->shown = d->report;
+	if (!good)
+		drill_results_checks(&d->plan, &d->discovery, &d->progress, &d->shown);
 	return status;
 }
 

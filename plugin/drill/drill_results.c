@@ -4,11 +4,13 @@
 
 #include <unistd.h>
 
-static void add_proof(struct drill_report *report, const char *name, const char *message)
+static void proof_add(struct drill_report *report, const char *name, const char *message)
 {
 	if (report->proof_count < DRILL_PROOFS_MAX)
 		report->proofs[report->proof_count++] = (struct drill_proof){ name, message };
 }
+
+#define proof_addf(arena, to, name, ...) proof_add(to, name, arena_printf(arena, __VA_ARGS__))
 
 static void add_etcd_proofs(const struct plan *plan, const struct progress *progress,
 			    struct drill_report *report)
@@ -19,34 +21,29 @@ static void add_etcd_proofs(const struct plan *plan, const struct progress *prog
 	uint64_t written = 0;
 
 	if (progress_ended_well(progress, "wait-drill", false)) {
-		add_proof(report, "alarms", "none");
-		add_proof(report, "ids",
-			  arena_printf(a,
-				       "cluster %llx, and every member has the id it should have",
-				       (unsigned long long)first->expected_cluster));
-		add_proof(report, "voters", arena_printf(a, "%zu, and no other member", count));
+		proof_add(report, "alarms", "none");
+		proof_addf(a, report, "ids",
+			   "cluster %llx, and every member has the id it should have",
+			   (unsigned long long)first->expected_cluster);
+		proof_addf(a, report, "voters", "%zu, and no other member", count);
 	}
 	if (progress_ended_well(progress, "prove-drill", false)) {
-		add_proof(report, "leader",
-			  arena_printf(a, "%llx, the same for all",
-				       (unsigned long long)first->drill.leader));
-		add_proof(report, "HashKV",
-			  arena_printf(
-				  a, "%08x at revision %llu, matches the snapshot on all members",
-				  first->hash, (unsigned long long)plan->ctx.snapshot_revision));
-		add_proof(report, "read",
-			  arena_printf(a, "linearizable, at revision %llu, from every member",
-				       (unsigned long long)first->drill.revision));
+		proof_addf(a, report, "leader", "%llx, the same for all",
+			   (unsigned long long)first->drill.leader);
+		proof_addf(a, report, "HashKV",
+			   "%08x at revision %llu, matches the snapshot on all members",
+			   first->hash, (unsigned long long)plan->ctx.snapshot_revision);
+		proof_addf(a, report, "read", "linearizable, at revision %llu, from every member",
+			   (unsigned long long)first->drill.revision);
 	}
 	for (size_t i = 0; i < count; i++)
 		if (plan->nodes[i].drill.written > written)
 			written = plan->nodes[i].drill.written;
 	if (progress_ended_well(progress, "read-drill", false))
-		add_proof(report, "write",
-			  arena_printf(a,
-				       "through every member, up to revision %llu, read back "
-				       "from every other",
-				       (unsigned long long)written));
+		proof_addf(a, report, "write",
+			   "through every member, up to revision %llu, read back "
+			   "from every other",
+			   (unsigned long long)written);
 }
 
 static size_t api_host(const struct plan *plan)
@@ -61,30 +58,25 @@ static void add_object_proofs(const struct plan *plan, struct drill_report *repo
 	const struct drill_node *first = &plan->nodes[api_host(plan)].drill;
 	const char *keys = NULL;
 
-	add_proof(report, "objects",
-		  arena_printf(a, "%llu in %llu resources, as many as in the snapshot",
-			       (unsigned long long)first->api_objects,
-			       (unsigned long long)first->api_resources));
+	proof_addf(a, report, "objects", "%llu in %llu resources, as many as in the snapshot",
+		   (unsigned long long)first->api_objects,
+		   (unsigned long long)first->api_resources);
 	report->unserved = first->unserved;
 	if (first->not_served[0])
-		add_proof(report, "not served",
-			  arena_printf(
-				  a,
-				  "%s: in the snapshot, but this API server has no such resource",
-				  first->not_served));
+		proof_addf(a, report, "not served",
+			   "%s: in the snapshot, but this API server has no such resource",
+			   first->not_served);
 	if (first->not_counted[0])
-		add_proof(report, "not counted",
-			  arena_printf(
-				  a, "%s: they need a conversion webhook that runs in the cluster",
-				  first->not_counted));
+		proof_addf(a, report, "not counted",
+			   "%s: they need a conversion webhook that runs in the cluster",
+			   first->not_counted);
 	if (first->unanswered[0])
-		add_proof(report, "not counted",
-			  arena_printf(a, "%s: these groups did not answer: %s", first->unanswered,
-				       first->silent_groups));
+		proof_addf(a, report, "not counted", "%s: these groups did not answer: %s",
+			   first->unanswered, first->silent_groups);
 	for (size_t i = 0; i < drill->secret_count; i++)
 		if (drill->secrets[i].key[0])
 			keys = arena_join_list(a, keys, ", ", drill->secrets[i].key);
-	add_proof(report, "secrets",
+	proof_add(report, "secrets",
 		  !drill->secret_count ? "none in the snapshot"
 		  : keys               ? arena_printf(a, "decrypted one for each key: %s", keys)
 				       : "readable; this cluster does not encrypt them at rest");
@@ -97,15 +89,13 @@ void drill_results_checks(const struct plan *plan, const struct discovery *disco
 
 	add_etcd_proofs(plan, progress, report);
 	if (api && progress_ended_well(progress, "start-drill-api", false))
-		add_proof(report, "API server",
-			  arena_printf(plan->arena, "ready after %.1f s on %s",
-				       (double)plan->nodes[api_host(plan)].drill.api_started_ms /
-					       1000,
-				       cluster_host(plan->ctx.cluster, api_host(plan)).name));
+		proof_addf(plan->arena, report, "API server", "ready after %.1f s on %s",
+			   (double)plan->nodes[api_host(plan)].drill.api_started_ms / 1000,
+			   cluster_host(plan->ctx.cluster, api_host(plan)).name);
 	if (api && progress_ended_well(progress, "read-drill-api", false))
 		add_object_proofs(plan, report);
 	for (size_t i = 0; i < discovery->warning_count; i++)
-		add_proof(report, "warning", discovery->warnings[i]);
+		proof_add(report, "warning", discovery->warnings[i]);
 }
 
 /* The step must occur only once in the playbook. */

@@ -37,16 +37,6 @@ static const char *member_name(struct cluster *cluster, const char *called)
 	return cluster_by_name(cluster, called) ? called : NULL;
 }
 
-static const char *why_not_left_out(struct discovery *discovery, const struct earlier_run *earlier,
-				    const char *name)
-{
-	if (cluster_by_name(&discovery->cluster, name))
-		return "ignored, because its node is among the nodes";
-	return arena_printf(discovery->arena,
-			    "ignored, because run %s has no such member; it has %s", earlier->run,
-			    earlier->record->ctx.initial_cluster);
-}
-
 struct cluster find_run_other_hosts(const struct earlier_run *earlier, struct arena *arena)
 {
 	struct cluster hosts;
@@ -78,9 +68,13 @@ void find_run_note_without(const struct without_settings *without, struct discov
 					discovery->arena,
 					"%s is left out unchecked: no running member lists it.",
 					names[i]));
+		else if (cluster_by_name(&discovery->cluster, names[i]))
+			print_warning("--without %s: ignored, because its node is among the nodes",
+				      names[i]);
 		else
-			print_warning("--without %s: %s", names[i],
-				      why_not_left_out(discovery, earlier, names[i]));
+			print_warning("--without %s: ignored, because run %s has no such member; "
+				      "it has %s",
+				      names[i], earlier->run, earlier->record->ctx.initial_cluster);
 	}
 }
 

@@ -50,7 +50,6 @@ static int read_old_data(struct node *node, const char *run, const struct run_st
 	scoped(buf) struct buf kib = BUF_INIT(4096);
 	struct err why = ERR_INIT;
 	uint64_t member_id, cluster_id;
-	int status;
 
 	if (!state->found || !state->data_dir || state->phase < PHASE_SWAPPED)
 		return 0;
@@ -58,7 +57,7 @@ static int read_old_data(struct node *node, const char *run, const struct run_st
 	scoped(mem) char *wal =
 		state->wal_dir ? path_beside(run, state->wal_dir, "before", NULL) : NULL;
 	/* without a separate WAL dir, `wal` ends the arguments */
-	if (node_try(node, argv("du", "-sk", "--", data, wal), deadline, &kib, &status, err))
+	if (node_try(node, argv("du", "-sk", "--", data, wal), deadline, &kib, NULL, err))
 		return -1;
 	const char *second = buf_str(&kib) + strcspn(buf_str(&kib), "\n");
 	out->bytes = (strtoull(buf_str(&kib), NULL, 10) + strtoull(second, NULL, 10)) * 1024;
@@ -160,8 +159,7 @@ static size_t merge_names(const struct asking *asking, struct run_list *out, con
 			names[count++] = own->names[i];
 		out->older |= own->older > 0;
 	}
-	if (count)
-		qsort(names, count, sizeof(names[0]), newest_first);
+	qsort(names, count, sizeof(names[0]), newest_first);
 	for (size_t i = 0; i < count; i++) {
 		if (kept && strcmp(names[kept - 1], names[i]) == 0)
 			continue;

@@ -98,9 +98,17 @@ int list_runs_offer(const struct print_settings *print, struct arena *arena,
 	return 0;
 }
 
-/* What the list may lack. */
-static void print_warnings(const struct discovery *discovery, const struct run_list *runs)
+int list_runs_find(const struct discover_settings *settings, struct discovery *discovery,
+		   struct run_list **out, struct err *err)
 {
+	discovery->needs = NEED_ONE_HOST;
+	discovery->allow_other_ca = discovery->use_earlier_nodes = true;
+	if (plan_find_cluster(settings, NULL, discovery, err))
+		return -1;
+	struct run_list *runs = *out = arena_alloc(discovery->arena, sizeof(*runs));
+	if (list_runs(discovery, runs, err))
+		return -1;
+	/* What the list may lack. */
 	if (discovery->missing_count)
 		print_warning("the node of member %s was not asked: its runs are not shown",
 			      discover_missing_names(discovery));
@@ -110,18 +118,5 @@ static void print_warnings(const struct discovery *discovery, const struct run_l
 		print_warning("only the newest %zu runs are shown: clean the ones that you no "
 			      "longer need",
 			      runs->count);
-}
-
-int list_runs_find(const struct discover_settings *settings, struct discovery *discovery,
-		   struct run_list **out, struct err *err)
-{
-	discovery->needs = NEED_ONE_HOST;
-	discovery->allow_other_ca = discovery->use_earlier_nodes = true;
-	if (plan_find_cluster(settings, NULL, discovery, err))
-		return -1;
-	*out = arena_alloc(discovery->arena, sizeof(**out));
-	if (list_runs(discovery, *out, err))
-		return -1;
-	print_warnings(discovery, *out);
 	return 0;
 }

@@ -32,7 +32,7 @@ const struct operation *operation_find(const char *playbook)
 		    { "repair-address", &address_operation },
 		    { "repair-database", &salvage_operation } };
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < LENGTH(all); i++)
 		if (text_same(all[i].playbook, playbook))
 			return all[i].operation;
 	return &restore_operation;

@@ -13,8 +13,7 @@ static int cmd_playbook(const struct options *opts, struct err *err)
 		scoped(buf) struct buf names = BUF_INIT(1000);
 		for (const struct playbook_text *one = playbook_texts; one->name; one++)
 			buf_addf(&names, "%s%s", names.len ? ", " : "", one->name);
-		err_hint(err, "available playbooks: %s", buf_str(&names));
-		return -1;
+		return err_hint(err, "available playbooks: %s", buf_str(&names));
 	}
 	print_raw(text->text, text->len);
 	return print_flush(err);

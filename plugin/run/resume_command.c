@@ -47,19 +47,17 @@ static int find_snapshot(const struct options *opts, struct plan *plan, struct f
 {
 	const char *named = opts->arg_count > 1 ? opts->args[1] : NULL;
 	const char *journalled = tree_string(earlier->journal.header, "snapshot");
-	struct err ignored = ERR_INIT;
 
 	if (!earlier->record->ctx.snapshot_sha256 || earlier->phase > PHASE_API_STOPPED)
 		return 0;
 	/* as a rule they have it by then, but a cluster that is down stops its API servers first */
 	if (earlier->phase == PHASE_API_STOPPED &&
-	    !check_snapshot_on_nodes(&plan->ctx, fleet, &ignored))
+	    !check_snapshot_on_nodes(&plan->ctx, fleet, NO_ERR))
 		return 0;
-	ignored = ERR_INIT;
 	if (!named && !journalled)
 		return check_snapshot_on_nodes(&plan->ctx, fleet, err);
 	if (snapshot_open(&opts->snapshot, named ? named : journalled, &plan->snapshot,
-			  named ? err : &ignored)) {
+			  named ? err : NO_ERR)) {
 		snapshot_release(&plan->snapshot);
 		plan->snapshot = (struct snapshot){ .file.fd = -1 };
 		return named ? -1 : check_snapshot_on_nodes(&plan->ctx, fleet, err);
@@ -124,8 +122,7 @@ static int undo_run(struct operation_ctx *c, const struct earlier_run *earlier, 
 	if (plan->type.never_undone) {
 		err_set(err, ERR_UNSAFE, "run %s removes old data: that cannot be undone",
 			earlier->run);
-		err_hint(err, "kubectl etcd-backup resume %s finishes it", earlier->run);
-		return -1;
+		return err_hint(err, "kubectl etcd-backup resume %s finishes it", earlier->run);
 	}
 	if (earlier->committed) {
 		err_set(err, ERR_UNSAFE, "run %s is past its point of no return: %s", earlier->run,
@@ -133,9 +130,8 @@ static int undo_run(struct operation_ctx *c, const struct earlier_run *earlier, 
 		if (plan->type.on_blank_hosts || plan->type.spares_cluster || plan->ctx.survivor)
 			return err_hint(err, "finish it: kubectl etcd-backup resume %s",
 					earlier->run);
-		err_hint(err, "to go back to the old data: kubectl etcd-backup rollback %s",
-			 earlier->run);
-		return -1;
+		return err_hint(err, "to go back to the old data: kubectl etcd-backup rollback %s",
+				earlier->run);
 	}
 	print_notice("This undoes the run: every node returns to its state from before.");
 	return operation_resume(c, earlier, RUN_UNDO, err);
@@ -184,9 +180,7 @@ static int restore_again(struct operation_ctx *c, const struct earlier_run *earl
 
 static int remove_lock_on_node(struct node *node, void *arg, struct err *err)
 {
-	const struct play_ctx *ctx = arg;
-
-	return unlock_unstarted_run(node, ctx, deadline_in(LOOK_MS), err);
+	return unlock_unstarted_run(node, arg, deadline_in(LOOK_MS), err);
 }
 
 /* A run whose process died while it took the locks: it has changed nothing else. */
@@ -199,12 +193,10 @@ static int remove_leftovers(struct operation_ctx *c, const struct earlier_run *e
 	*err = ERR_INIT;
 	memcpy(plan->ctx.run, earlier->run, strlen(earlier->run) + 1);
 	plan->ctx.undoing = true;
-	if (journal_use(NULL, earlier->run) == JOURNAL_HELD) {
-		err_set(err, ERR_UNSAFE,
-			"run %s is just starting, in another process on the local machine",
-			earlier->run);
-		return -1;
-	}
+	if (journal_use(NULL, earlier->run) == JOURNAL_HELD)
+		return err_set(err, ERR_UNSAFE,
+			       "run %s is just starting, in another process on the local machine",
+			       earlier->run);
 	if (run_has_only_lock(earlier->run))
 		print_notice("Run %s may have done a part of its work: the same "
 			     "command finishes that.  This only removes its lock on %s.",
@@ -214,9 +206,8 @@ static int remove_leftovers(struct operation_ctx *c, const struct earlier_run *e
 			"Run %s stopped before it changed anything.  This removes its lock and its "
 			"directory on %s.",
 			earlier->run, earlier->leftovers);
-	if (plan_members(plan, discovery, err) || operation_ask(c, err))
-		return -1;
-	if (fleet_run(discovery->fleet, remove_lock_on_node, &plan->ctx, NULL, err))
+	if (plan_members(plan, discovery, err) || operation_ask(c, err) ||
+	    fleet_run(discovery->fleet, remove_lock_on_node, &plan->ctx, NULL, err))
 		return -1;
 	print_notice("Removed.");
 	return 0;
@@ -246,10 +237,9 @@ static int find_only_lock(struct node *node, void *arg, struct err *err)
 
 static int make_blank(struct node *node, void *arg, struct err *err)
 {
-	return step_drop_files(node, arg, deadline_in(LOOK_MS), err) ||
-			       step_unlock_blank(node, arg, deadline_in(LOOK_MS), err)
-		       ? -1
-		       : 0;
+	if (step_drop_files(node, arg, deadline_in(LOOK_MS), err))
+		return -1;
+	return step_unlock_blank(node, arg, deadline_in(LOOK_MS), err);
 }
 
 /*
@@ -261,13 +251,12 @@ static int unlock_beside_blank(struct operation_ctx *c, const char *run, struct 
 	struct plan *plan = c->plan;
 	const struct discovery *discovery = c->view;
 	struct only_locks found = { .ctx = &plan->ctx };
-	struct err other = ERR_INIT;
 
 	memcpy(plan->ctx.run, run, strlen(run) + 1);
 	plan->ctx.nodes = plan->nodes;
 	plan->ctx.undoing = true;
 	if (journal_use(NULL, run) == JOURNAL_HELD ||
-	    fleet_run(discovery->fleet, find_only_lock, &found, NULL, &other) || !found.any)
+	    fleet_run(discovery->fleet, find_only_lock, &found, NULL, NO_ERR) || !found.any)
 		return -1;
 	*err = ERR_INIT;
 	print_notice("Run %s has not set up any host.  This removes its locks.", run);

@@ -166,14 +166,6 @@ static const char *unready_advice(const struct plan *plan)
 	return "No API server becomes ready with this data: restore another snapshot.";
 }
 
-static void say_unready(const struct plan *plan, bool can_roll_back)
-{
-	print_notice("The run was finished anyway.  %s", unready_advice(plan));
-	if (can_roll_back)
-		print_notice("Or go back to the old data: kubectl etcd-backup rollback %s",
-			     plan->ctx.run);
-}
-
 static void say_outcome(enum play_outcome outcome, bool committed, bool can_roll_back,
 			const struct plan *plan, const struct discovery *discovery,
 			const struct err *err)
@@ -217,17 +209,9 @@ static void say_outcome(enum play_outcome outcome, bool committed, bool can_roll
 
 static enum play_outcome play_by_kind(struct play *play, enum run_kind kind, struct err *err)
 {
-	switch (kind) {
-	case RUN_RESUME:
-		return play_resume(play, false, err);
-	case RUN_FINISH:
-		return play_resume(play, true, err);
-	case RUN_UNDO:
-		return play_undo(play, err);
-	case RUN_PLAYBOOK:
-		break;
-	}
-	return play_run(play, err);
+	if (kind == RUN_PLAYBOOK)
+		return play_run(play, err);
+	return kind == RUN_UNDO ? play_undo(play, err) : play_resume(play, kind == RUN_FINISH, err);
 }
 
 int run_playbook_end(struct plan *plan, const struct discovery *discovery,
@@ -267,13 +251,10 @@ static int final_status(const struct play_ctx *ctx, enum play_outcome outcome, e
 	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++)
 		if (ctx->nodes[i].error.code && &ctx->nodes[i].error != error)
 			print_warning("%s", ctx->nodes[i].error.text);
-	if (outcome == PLAY_DONE || !err->code) {
-		*err = *error;
-	} else {
-		const struct err cause = *err;
-		*err = *error;
+	const struct err cause = *err;
+	*err = *error;
+	if (outcome != PLAY_DONE && cause.code)
 		err_in(err, "%.300s; after the undo", cause.text);
-	}
 	return outcome == PLAY_DONE ? err_status(ERR_ALARM) : play_status(PLAY_NEEDS_YOU, err);
 }
 
@@ -293,8 +274,11 @@ static void conclude_run(const struct run_settings *settings, struct plan *plan,
 	if (can_roll_back && (outcome == PLAY_DONE || (committed && err->code == ERR_KUBE)))
 		can_roll_back = check_rollback(plan, discovery->fleet);
 	if (unready) {
-		say_unready(plan, can_roll_back);
 		report->next = unready_advice(plan);
+		print_notice("The run was finished anyway.  %s", report->next);
+		if (can_roll_back)
+			print_notice("Or go back to the old data: kubectl etcd-backup rollback %s",
+				     plan->ctx.run);
 		return;
 	}
 	say_outcome(outcome, committed, can_roll_back, plan, discovery, err);
@@ -308,26 +292,23 @@ struct confirmed {
 	const struct plan *plan;
 };
 
-/* The members of --without may have been switched on.  This takes up to 20 s for each. */
-static int check_still_left_out(const struct confirmed *confirmed, struct err *err)
-{
-	const struct plan *plan = confirmed->plan;
-	struct discovery view = *plan->premises->view; /* a copy, which may get warnings */
-	struct left_out again = { .count = 0 };
-
-	if (!plan->left_out.count || confirmed->settings->yes) /* then they were checked just now */
-		return 0;
-	return missing_members_check(confirmed->settings->plan->without, &view, plan_metadata(plan),
-				     &again, err);
-}
-
 static int check_premises(void *arg, struct err *err)
 {
 	const struct confirmed *confirmed = arg;
 	const struct plan *plan = confirmed->plan;
 
-	if (check_still_left_out(confirmed, err) ||
-	    premises_check(plan->premises, plan->ctx.run, err))
+	/*
+ * The members of --without may have been switched on.  This takes up to 20 s for each.
+ * With --yes they were checked just now.
+ */
+	if (plan->left_out.count && !confirmed->settings->yes) {
+		struct discovery view = *plan->premises->view; /* a copy, which may get warnings */
+		struct left_out again = { .count = 0 };
+		if (missing_members_check(confirmed->settings->plan->without, &view,
+					  plan_metadata(plan), &again, err))
+			return -1;
+	}
+	if (premises_check(plan->premises, plan->ctx.run, err))
 		return -1;
 	return plan->peers ? premises_check(plan->peer_premises, plan->ctx.run, err) : 0;
 }

@@ -21,13 +21,6 @@ static void show_clean(struct operation_ctx *c)
 			     old_data_text(plan->arena, &plan->nodes[i], now_unix()));
 }
 
-/* An undone run removes its records, but may leave data that it put aside. */
-static bool is_forgotten(const struct earlier_run *earlier, const struct err *err)
-{
-	return err->code == ERR_UNSAFE && !earlier->record && !earlier->leftovers &&
-	       earlier->all_nodes_asked;
-}
-
 static bool any_kept(const struct play_ctx *ctx)
 {
 	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++)
@@ -44,7 +37,9 @@ static int plan_clean(struct operation_ctx *c, struct err *err)
 
 	plan_begin(plan);
 	if (find_run(&c->opts->plan, target->run, plan, c->view, target, err)) {
-		if (!is_forgotten(target, err))
+		/* An undone run removes its records, but may leave data that it put aside. */
+		if (err->code != ERR_UNSAFE || target->record || target->leftovers ||
+		    !target->all_nodes_asked)
 			return -1;
 		unknown = *err;
 		*err = ERR_INIT;

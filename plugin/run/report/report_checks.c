@@ -57,16 +57,14 @@ static const struct step_check step_checks[] = {
 	  "Each member's directory was removed." },
 };
 
-/* These replace the entries above if etcd's auth denied HashKV to a member's certificate. */
-static const struct step_check checks_without_hash[] = {
-	{ "wait-etcd", false, true, "restore",
-	  "All members are serving as one new cluster; HashKV was not compared.",
-	  "Each member reported the expected member id, cluster id and voters, a leader, and no "
-	  "alarms or errors except those from the snapshot.  etcd's auth denied HashKV to the "
-	  "members' certificates." },
+/* This replaces its step's entry above if etcd's auth denied HashKV to a member's certificate. */
+static const struct step_check without_hash = {
+	.step = "wait-etcd",
+	.what = "All members are serving as one new cluster; HashKV was not compared.",
+	.how = "Each member reported the expected member id, cluster id and voters, a leader, and "
+	       "no alarms or errors except those from the snapshot.  etcd's auth denied HashKV to "
+	       "the members' certificates.",
 };
-
-enum { WITHOUT_HASH = sizeof(checks_without_hash) / sizeof(checks_without_hash[0]) };
 
 /* What a proof in a drill's result means, and which step made it. */
 struct drill_check {
@@ -142,29 +140,25 @@ static void add_step_checks(struct arena *arena, struct tree *list, const struct
 	/* a rebuild and a rollback build and prove their members as a restore does */
 	const char *playbook =
 		text_among(ctx->playbook, " rebuild rollback ") ? "restore" : ctx->playbook;
-	bool hash_refused = any_hash_refused(ctx);
 
-	for (size_t i = 0; i < sizeof(step_checks) / sizeof(step_checks[0]); i++) {
-		const struct step_check *c = &step_checks[i], *found = c;
+	for (size_t i = 0; i < LENGTH(step_checks); i++) {
+		const struct step_check *c = &step_checks[i];
 		if (c->undo != undo || (r->earlier && !c->repeated) ||
 		    (c->playbook && strcmp(c->playbook, playbook) != 0) ||
 		    !progress_ended_well(r->progress, c->step, undo) ||
 		    checked_nothing(ctx, c->step))
 			continue;
-		for (size_t k = 0; hash_refused && k < WITHOUT_HASH; k++)
-			if (strcmp(checks_without_hash[k].step, c->step) == 0 &&
-			    (!checks_without_hash[k].playbook ||
-			     text_same(checks_without_hash[k].playbook, c->playbook)))
-				found = &checks_without_hash[k];
+		if (text_same(c->step, without_hash.step) && any_hash_refused(ctx))
+			c = &without_hash;
 		add_check(arena, list, undo ? arena_printf(arena, "undo:%s", c->step) : c->step,
-			  found->what, found->how);
+			  c->what, c->how);
 	}
 }
 
 /* Returns NULL for a remark, such as "not served", which verifies nothing. */
 static const struct drill_check *find_drill_check(const char *name)
 {
-	for (size_t i = 0; i < sizeof(drill_checks) / sizeof(drill_checks[0]); i++)
+	for (size_t i = 0; i < LENGTH(drill_checks); i++)
 		if (strcmp(drill_checks[i].name, name) == 0)
 			return &drill_checks[i];
 	return NULL;
@@ -194,9 +188,7 @@ struct tree *report_drill_remarks(struct arena *arena, const struct drill_report
 	for (size_t i = 0; i < drill->proof_count; i++) {
 		const struct drill_proof *one = &drill->proofs[i];
 		if (!find_drill_check(one->name))
-			tree_add(list,
-				 tree_new_string(arena, arena_printf(arena, "%s: %s", one->name,
-								     one->message)));
+			tree_addf(arena, list, "%s: %s", one->name, one->message);
 	}
 	return list;
 }

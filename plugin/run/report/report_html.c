@@ -35,34 +35,24 @@ static void write_mono_row(struct html *html, const struct tree *map, const char
 	write_row(html, name, tree_string(map, key), true);
 }
 
-/* map[key], which is in milliseconds, as "1.5 s" in `out`; NULL: it has no value. */
-static const char *seconds_text(const struct tree *map, const char *key, char out[24])
-{
-	snprintf(out, 24, "%.1f s", (double)tree_number(map, key) / 1000);
-	return tree_string(map, key) ? out : NULL;
-}
-
 static void write_ms_row(struct html *html, const struct tree *map, const char *name,
 			 const char *key)
 {
-	char text[24];
+	scoped(mem) char *text = mem_printf("%.1f s", (double)tree_number(map, key) / 1000);
 
-	write_row(html, name, seconds_text(map, key, text), false);
+	write_row(html, name, tree_string(map, key) ? text : NULL, false);
 }
 
-static void write_figure(struct html *html, const char *value, const char *name)
-{
-	html_print(html, "<div class=\"figure\"><b>%s</b><span class=\"faint\">%s</span></div>\n",
-		   value, name);
-}
+static const char figure[] =
+	"<div class=\"figure\"><b>%s</b><span class=\"faint\">%s</span></div>\n";
 
 static void write_ms_figure(struct html *html, const struct tree *map, const char *key,
 			    const char *name)
 {
-	char text[24];
+	scoped(mem) char *text = mem_printf("%.1f s", (double)tree_number(map, key) / 1000);
 
-	if (seconds_text(map, key, text))
-		write_figure(html, text, name);
+	if (tree_string(map, key))
+		html_print(html, figure, text, name);
 }
 
 static bool is_drill(const struct tree *report)
@@ -141,15 +131,14 @@ static void write_figures(struct html *html, const struct tree *report)
 			: is_drill(report)                   ? "whole drill"
 							     : "whole run");
 	snprintf(count, sizeof(count), "%zu", tree_count(members));
-	write_figure(html, count, tree_count(members) == 1 ? "member" : "members");
+	html_print(html, figure, count, tree_count(members) == 1 ? "member" : "members");
 	html_raw(html, "</div>\n");
 }
 
 /* Names the first failed step and the nodes on which it failed. */
 static void write_failed_step(struct html *html, const struct tree *report)
 {
-	const struct tree *steps = tree_get(report, "steps");
-	const struct tree *step = steps->first;
+	const struct tree *step = tree_first(report, "steps");
 	size_t count = 0;
 
 	while (step && !tree_is_true(step, "failed"))
@@ -188,9 +177,8 @@ static void write_error(struct html *html, const struct tree *report)
 static void write_timeline(struct html *html, const struct tree *report)
 {
 	bool undo = false, failed = false;
-	const struct tree *steps = tree_get(report, "steps");
 
-	for (const struct tree *step = steps->first; step; step = step->next) {
+	for (const struct tree *step = tree_first(report, "steps"); step; step = step->next) {
 		undo |= tree_is_true(step, "undo");
 		failed |= tree_is_true(step, "failed");
 	}
@@ -204,19 +192,16 @@ static void write_timeline(struct html *html, const struct tree *report)
 		html_raw(html, "<span><i class=\"bad\"></i>failed</span>");
 	if (tree_count(tree_get(report, "apiDown")))
 		html_raw(html, "<span><i class=\"down\"></i>API down</span>");
-	html_raw(html, "<span>numbers refer to the steps below</span></div>\n");
-	html_raw(html, "</section>\n");
+	html_raw(html, "<span>numbers refer to the steps below</span></div>\n</section>\n");
 }
 
 static void write_proved(struct html *html, const struct tree *report)
 {
-	const struct tree *proved = tree_get(report, "proved");
-
 	html_raw(html, "<section><h2>What was verified, and how</h2>\n");
-	if (!proved->first)
+	if (!tree_first(report, "proved"))
 		html_raw(html, "<p>Nothing.</p>");
 	html_raw(html, "<ul class=\"proved\">\n");
-	for (const struct tree *one = proved->first; one; one = one->next)
+	for (const struct tree *one = tree_first(report, "proved"); one; one = one->next)
 		html_print(html, "<li>%s<span>%s</span></li>\n", tree_string(one, "what"),
 			   tree_string(one, "how"));
 	html_raw(html, "</ul></section>\n");
@@ -286,18 +271,14 @@ static void write_member(struct html *html, const struct tree *m, bool local)
 
 static void write_members(struct html *html, const struct tree *report)
 {
-	const struct tree *members = tree_get(report, "members");
-
 	html_raw(html, "<section><h2>Members</h2><div class=\"cards\">\n");
-	for (const struct tree *m = members->first; m; m = m->next)
+	for (const struct tree *m = tree_first(report, "members"); m; m = m->next)
 		write_member(html, m, is_local(report));
 	html_raw(html, "</div></section>\n");
 }
 
 static void write_step(struct html *html, const struct tree *step)
 {
-	const struct tree *nodes = tree_get(step, "nodes");
-
 	html_print(html, "<div class=\"step\"><span class=\"faint\">%s</span><span>",
 		   tree_string(step, "number"));
 	if (tree_is_true(step, "undo"))
@@ -310,12 +291,12 @@ static void write_step(struct html *html, const struct tree *step)
 		  (double)tree_number(step, "startMs") / 1000,
 		  (double)tree_number(step, "ms") / 1000);
 	html_raw(html, "<div class=\"chips\">");
-	for (const struct tree *node = nodes->first; node; node = node->next) {
+	for (const struct tree *node = tree_first(step, "nodes"); node; node = node->next) {
 		html_print(html, "<span>%s", tree_string(node, "node"));
 		html_rawf(html, " <b>%.1f</b></span>", (double)tree_number(node, "ms") / 1000);
 	}
 	html_raw(html, "</div>");
-	for (const struct tree *node = nodes->first; node; node = node->next)
+	for (const struct tree *node = tree_first(step, "nodes"); node; node = node->next)
 		if (tree_string(node, "error"))
 			html_print(html, "<div class=\"why\">%s: %s</div>",
 				   tree_string(node, "node"), tree_string(node, "error"));
@@ -324,13 +305,11 @@ static void write_step(struct html *html, const struct tree *step)
 
 static void write_steps(struct html *html, const struct tree *report)
 {
-	const struct tree *steps = tree_get(report, "steps");
-
 	html_raw(html, "<section><h2>Steps</h2>\n<div class=\"steps\"><div class=\"step head\">"
 		       "<span>#</span><span>step, and seconds on each node</span>"
 		       "<span class=\"second\">begins</span>"
 		       "<span class=\"second\">seconds</span></div>\n");
-	for (const struct tree *step = steps->first; step; step = step->next)
+	for (const struct tree *step = tree_first(report, "steps"); step; step = step->next)
 		write_step(html, step);
 	html_raw(html, "</div></section>\n");
 }

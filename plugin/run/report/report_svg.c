@@ -98,14 +98,11 @@ static void add_lanes(struct picture *p, const struct tree *hosts)
 static void draw_bars(const struct picture *p, size_t lane)
 {
 	const char *name = p->names[lane];
-	const struct tree *steps = tree_get(p->report, "steps");
 
-	for (const struct tree *step = steps->first; step; step = step->next) {
-		const struct tree *nodes = tree_get(step, "nodes");
-		for (const struct tree *node = nodes->first; node; node = node->next)
+	for (const struct tree *step = tree_first(p->report, "steps"); step; step = step->next)
+		for (const struct tree *node = tree_first(step, "nodes"); node; node = node->next)
 			if (name && strcmp(tree_string(node, "node"), name) == 0)
 				draw_bar(p, lane, step, node);
-	}
 }
 
 /* Writes a label between two positions in percent, and never over an edge. */

@@ -1,5 +1,6 @@
 #include "plugin/undelete/undelete.h"
 
+#include "kube/object_api.h"
 #include "service/probe.h"
 #include "steps/step.h"
 
@@ -16,14 +17,12 @@ static int check_quota(const struct undelete *u, uint64_t bytes, struct err *err
 		const struct etcd_status *status = &u->found.hosts[i].status;
 		const uint64_t quota =
 			status->quota ? status->quota : etcd_quota(&u->found.cluster.members[i]);
-		char size[16], limit[16];
+
 		if (!(status->error_flags & ETCD_NO_SPACE) && status->db_size + 2 * bytes < quota)
 			continue;
-		size_text(status->db_size, size);
-		size_text(quota, limit);
 		err_set(err, ERR_UNSAFE,
 			"%s: the database has no room: it has %s, of a quota of %s%s",
-			u->found.hosts[i].node.name, size, limit,
+			u->found.hosts[i].node.name, SIZE_TEXT(status->db_size), SIZE_TEXT(quota),
 			status->error_flags & ETCD_NO_SPACE ? ", and the alarm NOSPACE" : "");
 		return err_hint(err, "make room first: kubectl etcd-backup defrag --always");
 	}
@@ -76,10 +75,9 @@ static uint64_t written_at(const struct item *item)
 {
 	if (!item_is_back(item))
 		return item->verdict == VERDICT_PUT ? item->put_at : 0;
-	return item->now->value && item->now->len == item->before.len &&
-			       memcmp(item->now->value, item->before.value, item->now->len) == 0
-		       ? item->now->modified
-		       : 0;
+	if (!item->now->value || bolt_compare(record_value(item->now), record_value(&item->before)))
+		return 0;
+	return item->now->modified;
 }
 
 static const char *error_with(struct item *item, const struct tree *object)
@@ -126,7 +124,7 @@ bool api_cannot_decrypt(long status, const char *body)
 		"no matching key was found",     "no matching prefix found"
 	};
 
-	for (size_t i = 0; status == 500 && i < sizeof(proofs) / sizeof(proofs[0]); i++)
+	for (size_t i = 0; status == 500 && i < LENGTH(proofs); i++)
 		if (strstr(body, proofs[i]))
 			return true;
 	return false;

@@ -89,13 +89,19 @@ const char *item_volume_name(const struct item *item)
 		       : NULL;
 }
 
+const char *item_volume_key(struct arena *arena, const char *prefix, const struct item *pvc)
+{
+	const char *name = item_volume_name(pvc);
+
+	return name ? arena_printf(arena, "%s/persistentvolumes/%s", prefix, name) : NULL;
+}
+
 static void link_owners(struct item *item, const struct items *by_uid, struct arena *arena)
 {
 	const struct tree *owners = tree_at(item->object, "metadata", "ownerReferences", NULL);
 
 	item->owner_count = 0;
-	item->owners =
-		arena_alloc(arena, (owners ? tree_count(owners) : 0) * sizeof(struct item *));
+	item->owners = arena_alloc(arena, tree_count(owners) * sizeof(struct item *));
 	for (const struct tree *at = owners ? owners->first : NULL; at; at = at->next) {
 		struct item *owner = find_item(by_uid, uid_of, tree_string(at, "uid"));
 		item->owners[item->owner_count++] = owner;
@@ -123,17 +129,13 @@ void items_link(struct items *items, const char *prefix, struct arena *arena)
 	for (size_t i = 0; i < items->count; i++) {
 		struct item *item = items->list[i];
 		item->namespace_ =
-			find_item(items, key_of, object_id_namespace_key(keys, prefix, &item->id));
-		item->crd = find_item(items, key_of, object_id_crd_key(keys, prefix, &item->id));
+			items_find(items, object_id_namespace_key(keys, prefix, &item->id));
+		item->crd = items_find(items, object_id_crd_key(keys, prefix, &item->id));
 		if (item_is(item, "endpoints"))
-			item->service =
-				find_item(items, key_of,
-					  arena_printf(keys, "%s/services/specs/%s/%s", prefix,
-						       item->id.namespace_, item->id.name));
-		if (item_volume_name(item))
-			item->volume =
-				items_find(items, arena_printf(keys, "%s/persistentvolumes/%s",
-							       prefix, item_volume_name(item)));
+			item->service = items_find(
+				items, arena_printf(keys, "%s/services/specs/%s/%s", prefix,
+						    item->id.namespace_, item->id.name));
+		item->volume = items_find(items, item_volume_key(keys, prefix, item));
 		link_owners(item, &by_uid, arena);
 	}
 }

@@ -44,14 +44,6 @@ const struct tree *state_object(const struct cluster_state *state, const char *k
 	return record ? state->objects[record - state->keys->list] : NULL;
 }
 
-static const char *volume_key(const struct cluster_state *state, const struct item *pvc)
-{
-	const char *name = item_volume_name(pvc);
-
-	return name ? arena_printf(state->arena, "%s/persistentvolumes/%s", state->prefix, name)
-		    : NULL;
-}
-
 static const char *pvc_key(const struct cluster_state *state, const struct item *volume)
 {
 	const struct tree *claim = tree_at(volume->object, "spec", "claimRef", NULL);
@@ -98,7 +90,7 @@ void items_mark_needed(const struct items *items, const struct cluster_state *st
 		need(state, needed,
 		     object_id_namespace_key(state->arena, state->prefix, &item->id));
 		need(state, needed, object_id_crd_key(state->arena, state->prefix, &item->id));
-		need(state, needed, volume_key(state, item));
+		need(state, needed, item_volume_key(state->arena, state->prefix, item));
 		need(state, needed, pvc_key(state, item));
 		for (size_t k = 0; k < item->owner_count; k++)
 			need(state, needed, item->owners[k] ? item->owners[k]->before.key : NULL);
@@ -263,7 +255,9 @@ static void classify_recreated(const struct cluster_state *state, struct item *i
 		item->reason = arena_printf(
 			state->arena, "it was recreated: its old volume %s is not back, and %s",
 			item_volume_name(item),
-			record_now(state, volume_key(state, item)) ? "still exists" : "is gone");
+			record_now(state, item_volume_key(state->arena, state->prefix, item))
+				? "still exists"
+				: "is gone");
 	else if (item_is(item, "secrets"))
 		item->reason = "it was recreated: its old passwords and keys are not back";
 	else
@@ -310,8 +304,7 @@ static void add_texts(struct arena *arena, struct tree *list, const char *what,
 {
 	for (const struct tree *at = first; at; at = at->next)
 		if (tree_text(at) && !text_same(tree_text(at), "None"))
-			tree_add(list, tree_new_string(arena, arena_printf(arena, "%s %s", what,
-									   tree_text(at))));
+			tree_addf(arena, list, "%s %s", what, tree_text(at));
 }
 
 /* What a Service or Node holds for itself alone, as a list of texts: "nodePort 30080". */
@@ -371,10 +364,10 @@ static void classify_addresses(const struct items *items, const struct cluster_s
 
 /* --- what depends on other objects */
 
-static bool is_retained(const struct tree *volume)
+static bool has_policy(const struct tree *volume, const char *policy)
 {
 	return text_same(tree_text(tree_at(volume, "spec", "persistentVolumeReclaimPolicy", NULL)),
-			 "Retain");
+			 policy);
 }
 
 /* With the policy Delete the storage goes as soon as the PVC is gone, so that must stay. */
@@ -385,7 +378,7 @@ static const char *why_no_storage(const struct items *items, const struct cluste
 
 	if (!volume->object)
 		return "it is encrypted: we cannot see whether its storage was erased";
-	if (is_retained(volume->object) || (volume->now && !key))
+	if (has_policy(volume->object, "Retain") || (volume->now && !key))
 		return NULL;
 	if (!volume->now || !record_now(state, key))
 		return "its reclaim policy was not Retain, so its storage is probably erased";
@@ -401,7 +394,7 @@ static const char *why_no_storage(const struct items *items, const struct cluste
 /* With its volume gone a PVC is Lost. */
 static const char *why_no_volume(const struct cluster_state *state, struct item *pvc)
 {
-	const char *key = volume_key(state, pvc);
+	const char *key = item_volume_key(state->arena, state->prefix, pvc);
 	const bool returns = item_is_written(pvc->volume);
 	const struct tree *volume = returns ? pvc->volume->object : state_object(state, key);
 	const struct tree *claim = tree_at(volume, "spec", "claimRef", NULL);
@@ -410,7 +403,7 @@ static const char *why_no_volume(const struct cluster_state *state, struct item 
 	if (!key || pvc->now)
 		return NULL;
 	if (!returns && (!record_now(state, key) || stored_object_is_deleting(volume))) {
-		pvc->data_lost = !pvc->volume || !is_retained(pvc->volume->object);
+		pvc->data_lost = !pvc->volume || !has_policy(pvc->volume->object, "Retain");
 		return pvc->data_lost ? "the volume is gone" : "the volume is left out";
 	}
 	return claim && !text_same(tree_string(claim, "uid"), pvc->uid)
@@ -530,14 +523,14 @@ static void classify_webhooks(const struct items *items, const struct cluster_st
 /* A PVC that is untouched so far may still go with its namespace or its owner. */
 static bool is_data_at_risk(const struct cluster_state *state, const struct item *pvc)
 {
-	const struct tree *volume = state_object(state, volume_key(state, pvc));
+	const struct tree *volume =
+		state_object(state, item_volume_key(state->arena, state->prefix, pvc));
 	bool threatened = item_is_written(pvc->namespace_);
 
 	for (size_t i = 0; i < pvc->owner_count; i++)
 		threatened |= item_is_written(pvc->owners[i]);
 	return (item_is_written(pvc) || (pvc->verdict == VERDICT_THERE && threatened)) &&
-	       text_same(tree_text(tree_at(volume, "spec", "persistentVolumeReclaimPolicy", NULL)),
-			 "Delete");
+	       has_policy(volume, "Delete");
 }
 
 void items_classify(const struct items *items, const struct cluster_state *state)

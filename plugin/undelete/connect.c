@@ -10,15 +10,17 @@
 
 /* --- what was typed */
 
-static int parse_selector(struct arena *arena, const char *text, bool needs_name,
+/* `namespace_` NULL: it may match in any, and needs no name. */
+static int parse_selector(struct arena *arena, const char *text, const char *namespace_,
 			  struct selector *out, struct err *err)
 {
 	const size_t len = strcspn(text, "/");
 
 	*out = (struct selector){ .typed = text,
 				  .word = arena_strndup(arena, text, len),
-				  .name = text[len] ? text + len + 1 : NULL };
-	if (len && (out->name ? out->name[0] && !strchr(out->name, '/') : !needs_name))
+				  .name = text[len] ? text + len + 1 : NULL,
+				  .namespace_ = namespace_ };
+	if (len && (out->name ? out->name[0] && !strchr(out->name, '/') : !namespace_))
 		return 0;
 	return err_set(err, ERR_USAGE, "\"%.80s\": expected RESOURCE/NAME, as in namespace/shop",
 		       text);
@@ -27,33 +29,23 @@ static int parse_selector(struct arena *arena, const char *text, bool needs_name
 static int parse_names(struct undelete *u, struct selector named[], struct err *err)
 {
 	const struct undelete_settings *s = u->settings;
+	const char *namespace_ = s->namespace_ ? s->namespace_ : "default";
 
 	u->targets = arena_alloc(u->arena, s->name_count * sizeof(*u->targets));
 	u->excluded = arena_alloc(u->arena, s->exclude->count * sizeof(*u->excluded));
 	for (size_t i = 0; i < s->name_count; i++) {
-		if (parse_selector(u->arena, s->names[i], true, &named[i], err))
+		if (parse_selector(u->arena, s->names[i], namespace_, &named[i], err))
 			return -1;
-		named[i].namespace_ = s->namespace_ ? s->namespace_ : "default";
 		u->targets[u->target_count++].selector = &named[i];
 	}
 	for (size_t i = 0; i < s->exclude->count; i++)
-		if (parse_selector(u->arena, s->exclude->items[i], false,
+		if (parse_selector(u->arena, s->exclude->items[i], NULL,
 				   &u->excluded[u->excluded_count++], err))
 			return -1;
-	return 0;
-}
-
-static int parse_incident(struct undelete *u, struct selector *out, struct err *err)
-{
-	const struct undelete_settings *s = u->settings;
-
 	if (!s->incident || !strchr(s->incident, '/'))
 		return 0;
-	if (parse_selector(u->arena, s->incident, true, out, err))
-		return -1;
-	out->namespace_ = s->namespace_ ? s->namespace_ : "default";
-	u->incident_of = out;
-	return 0;
+	u->incident_of = &named[s->name_count];
+	return parse_selector(u->arena, s->incident, namespace_, &named[s->name_count], err);
 }
 
 /* --- the cluster */
@@ -150,14 +142,14 @@ static int read_encryption(struct undelete *u, struct err *err)
 		const struct host *found = &u->found.hosts[i];
 		const char *path = found->api.encryption_config;
 		scoped(buf) struct buf text = BUF_SECRET(MANIFEST_MAX);
-		struct err unquoted = ERR_INIT;
+
 		if (!found->has_api || !found->api.encrypts)
 			continue;
 		if (path && node_read(&u->found.hosts[i].node, path, deadline_in(UNDELETE_ASK_MS),
 				      &text, err))
 			return err_in(err, "%s", u->found.hosts[i].node.name);
 		u->encryption[i] =
-			yaml_parse(u->arena, buf_str(&text), text.len, MANIFEST_MAX, &unquoted);
+			yaml_parse(u->arena, buf_str(&text), text.len, MANIFEST_MAX, NO_ERR);
 		if (!tree_first(u->encryption[i], "resources"))
 			return err_set(
 				err, ERR_CONFIG,
@@ -178,9 +170,8 @@ int undelete_connect(const struct undelete_settings *settings, struct undelete *
 						     : UINT64_MAX;
 	u->sources = tree_list(u->arena);
 	u->gaps = tree_list(u->arena);
-	if (parse_names(u, named, err) || parse_incident(u, &named[settings->name_count], err) ||
-	    discover(settings->discover, NULL, &u->found, err) || connect_etcd(u, err) ||
-	    connect_api(u, err) || read_encryption(u, err))
+	if (parse_names(u, named, err) || discover(settings->discover, NULL, &u->found, err) ||
+	    connect_etcd(u, err) || connect_api(u, err) || read_encryption(u, err))
 		return -1;
 	*err = ERR_INIT;
 	u->prefix = discover_key_prefix(&u->found);

@@ -1,6 +1,7 @@
 #include "plugin/undelete/deletions.h"
 
 #include "cluster/node_clocks.h"
+#include "kube/object_api.h"
 
 enum { NAMES_SHOWN = 3 };
 
@@ -10,29 +11,22 @@ static const struct change_filter all_deletions = { .deleted = true,
 
 const char *time_and_age(struct arena *arena, uint64_t time)
 {
-	char ago[16];
-
-	time_ago(now_unix(), time, ago);
-	return arena_printf(arena, "%s (%s ago)", recovery_time_text(arena, time * 1000), ago);
-}
-
-static struct bolt_slice slice_of(const char *data, size_t len)
-{
-	return (struct bolt_slice){ (const uint8_t *)data, len };
+	return arena_printf(arena, "%s (%s ago)", recovery_time_text(arena, time * 1000),
+			    TIME_AGO(now_unix(), time));
 }
 
 static void add_event(void *arg, const struct etcd_event *event)
 {
 	struct deletions *d = arg;
-	const struct bolt_slice value = slice_of(event->now.value, event->now.len);
+	const struct bolt_slice value = record_value(&event->now);
 	const struct wal_change change = {
 		.effect = event->deleted      ? WAL_DELETED
 			  : event->before.key ? WAL_CHANGED
 					      : WAL_CREATED,
-		.key = slice_of(event->now.key, strlen(event->now.key)),
+		.key = bolt_text(event->now.key),
 		.revision = event->now.modified,
 		.written = event->before.modified,
-		.before = object_marks_of(slice_of(event->before.value, event->before.len)),
+		.before = object_marks_of(record_value(&event->before)),
 		.after = object_marks_of(value),
 	};
 
@@ -249,7 +243,7 @@ static struct tree *incident_row(struct undelete *u, uint64_t incident,
 {
 	struct arena *arena = u->arena;
 	struct tree *row = tree_map(arena), *deletions = tree_list(arena),
-		    *namespaces = tree_list(arena), *seen = tree_map(arena);
+		    *namespaces = tree_list(arena);
 	size_t count = 0, objects = 0;
 	bool shown = false;
 
@@ -263,10 +257,8 @@ static struct tree *incident_row(struct undelete *u, uint64_t incident,
 			continue;
 		roots[count++] = one;
 		tree_add(deletions, deletion_row(arena, one));
-		if (!one->scope[0] || tree_get(seen, one->scope))
-			continue;
-		tree_set_bool(arena, seen, one->scope, true);
-		tree_add(namespaces, tree_new_string(arena, one->scope));
+		if (one->scope[0] && !tree_find(namespaces, NULL, one->scope))
+			tree_add(namespaces, tree_new_string(arena, one->scope));
 	}
 	if (!shown || !count)
 		return NULL;

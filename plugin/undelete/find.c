@@ -34,18 +34,15 @@ static void add_gap(struct undelete *u, const char *key, const char *why)
 	struct object_id id;
 
 	object_id_of(u->arena, u->prefix, key, &id);
-	tree_add(u->gaps,
-		 tree_new_string(u->arena, arena_printf(u->arena, "%s: %s",
-							object_id_place(u->arena, &id), why)));
+	tree_addf(u->arena, u->gaps, "%s: %s", object_id_place(u->arena, &id), why);
 }
 
-static size_t count_unfound(const struct target targets[], size_t count)
+static bool has_unfound(const struct target targets[], size_t count)
 {
-	size_t unfound = 0;
-
 	for (size_t i = 0; i < count; i++)
-		unfound += !targets[i].item;
-	return unfound;
+		if (!targets[i].item)
+			return true;
+	return false;
 }
 
 static const char *snapshot_description(const struct finder *f, const struct snapshot *snapshot,
@@ -89,7 +86,7 @@ static int take_from_snapshot(void *arg, const struct snapshot *snapshot, struct
 	}
 	if (source_take(f->u, &source, f->group, f->group_count, err))
 		return -1;
-	return !count_unfound(f->group, f->group_count);
+	return !has_unfound(f->group, f->group_count);
 }
 
 static int prepare_search(struct finder *f, struct err *err)
@@ -330,7 +327,7 @@ static int find_named(struct finder *f, struct err *err)
 
 	if (pick_named(f, err))
 		return -1;
-	const int read = count_unfound(f->u->targets, f->u->target_count)
+	const int read = has_unfound(f->u->targets, f->u->target_count)
 				 ? read_wal(f, has_all_named, &from, err)
 				 : 0;
 	return read < 0 || (read && pick_named(f, err)) ? -1 : 0;
@@ -363,19 +360,6 @@ static bool pick_incident(struct undelete *u, uint64_t from)
 	return u->target_count && u->targets->time > from + INCIDENT_GAP_S;
 }
 
-/* A snapshot may still have the object, but not what else was deleted with it. */
-static void pick_object_alone(struct undelete *u)
-{
-	u->targets = arena_alloc(u->arena, sizeof(*u->targets));
-	u->targets[u->target_count++].selector = u->incident_of;
-	tree_add(u->gaps,
-		 tree_new_string(u->arena,
-				 arena_printf(u->arena,
-					      "what was deleted together with %s: no history "
-					      "or WAL has that deletion; diff --live shows it",
-					      u->incident_of->typed)));
-}
-
 static int find_incident(struct finder *f, struct err *err)
 {
 	struct undelete *u = f->u;
@@ -391,7 +375,13 @@ static int find_incident(struct finder *f, struct err *err)
 		pick_incident(u, from);
 	}
 	if (!u->target_count && u->incident_of) {
-		pick_object_alone(u);
+		/* A snapshot may still have the object, but not what else was deleted with it. */
+		u->targets = arena_alloc(u->arena, sizeof(*u->targets));
+		u->targets[u->target_count++].selector = u->incident_of;
+		tree_addf(u->arena, u->gaps,
+			  "what was deleted together with %s: no history "
+			  "or WAL has that deletion; diff --live shows it",
+			  u->incident_of->typed);
 		return 0;
 	}
 	if (!u->target_count) {
@@ -437,8 +427,7 @@ static int find_related_to(struct undelete *u, const struct item *item, struct t
 					  .namespace_ = tree_string(annotations, HELM_NAMESPACE) };
 
 	if (item_volume_name(item)) {
-		out->key = arena_printf(u->arena, "%s/persistentvolumes/%s", u->prefix,
-					item_volume_name(item));
+		out->key = item_volume_key(u->arena, u->prefix, item);
 		if (!etcd_records_find(&u->now, out->key))
 			deletions_pick_newest(u, out);
 		return look_if_leaving(u, out, err);
@@ -485,7 +474,7 @@ static int find_in_snapshots(struct finder *f, struct err *err)
 	f->group_count = u->target_count;
 	f->search.until = f->deleted.at.kind == TARGET_TIME ? f->deleted.at.value / 1000 : 0;
 	f->search.until_revision = f->deleted.at.kind == TARGET_REVISION ? f->deleted.at.value : 0;
-	if (!has_store(u) || !count_unfound(u->targets, u->target_count))
+	if (!has_store(u) || !has_unfound(u->targets, u->target_count))
 		return 0;
 	return search_snapshots(u->settings->snapshot, &f->search, err) < 0 ? -1 : 0;
 }
@@ -591,10 +580,9 @@ static int find_deleted(struct finder *f, struct err *err)
 	    : s->since  ? find_since(f, err)
 			: find_named(f, err))
 		return -1;
-	return take_live(f, false, err) || find_in_snapshots(f, err) || take_live(f, true, err) ||
-			       find_related(f, err)
-		       ? -1
-		       : 0;
+	if (take_live(f, false, err) || find_in_snapshots(f, err) || take_live(f, true, err))
+		return -1;
+	return find_related(f, err);
 }
 
 int undelete_find(struct undelete *u, struct err *err)

@@ -46,7 +46,7 @@ const char *incident_text(struct arena *arena, const struct deletion *const root
 {
 	struct tree *seen = tree_map(arena);
 	const char *names = "";
-	size_t shown = 0, more = 0;
+	size_t shown = 0;
 
 	for (int big = 1; big >= 0; big--)
 		for (size_t i = 0; i < count; i++) {
@@ -60,8 +60,6 @@ const char *incident_text(struct arena *arena, const struct deletion *const root
 				tree_set_bool(arena, seen, name, true);
 			if (shown++ < most)
 				names = arena_join_list(arena, names, ", ", name);
-			else
-				more++;
 		}
-	return more ? arena_printf(arena, "%s and %zu more", names, more) : names;
+	return shown > most ? arena_printf(arena, "%s and %zu more", names, shown - most) : names;
 }

@@ -35,13 +35,12 @@ static int set_holder(struct undelete *u, struct pause *pause, const char *holde
 	struct tree *patch = tree_map(u->arena), *metadata = tree_map(u->arena),
 		    *spec = tree_map(u->arena);
 	scoped(buf) struct buf body = BUF_INIT(4096);
-	char now[21];
 
-	time_text(now_unix(), now);
 	tree_set_string(u->arena, metadata, "resourceVersion", pause->version);
 	tree_set_string(u->arena, spec, "holderIdentity", holder);
 	tree_set_number(u->arena, spec, "leaseDurationSeconds", HOLD_S);
-	tree_set_string(u->arena, spec, "renewTime", arena_printf(u->arena, "%.19s.000000Z", now));
+	tree_set_string(u->arena, spec, "renewTime",
+			arena_printf(u->arena, "%.19s.000000Z", TIME_TEXT(now_unix())));
 	tree_set(u->arena, patch, "metadata", metadata);
 	tree_set(u->arena, patch, "spec", spec);
 	if (json_write(patch, true, &body, err))

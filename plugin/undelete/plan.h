@@ -200,8 +200,9 @@ static inline bool item_is_opaque(const struct item *item)
 	return !item->object && item_is_encrypted(item);
 }
 
-/* The name of the volume, if it is a PVC that had one; else NULL. */
+/* The name and the key of the volume, if it is a PVC that had one; else NULL. */
 const char *item_volume_name(const struct item *item);
+const char *item_volume_key(struct arena *arena, const char *prefix, const struct item *pvc);
 
 void items_add(struct items *items, struct item *item); /* the item is borrowed */
 void items_release(struct items *items);

@@ -101,9 +101,8 @@ static int write_items(struct run *run, struct err *err)
 
 /* --- the Event */
 
-static const char *event_message(const struct run *run, size_t count)
+static const char *event_message(struct undelete *u, size_t count)
 {
-	struct undelete *u = run->u;
 	const char *names = NULL;
 
 	for (size_t i = 0, shown = 0; i < u->target_count && shown < 10; i++)
@@ -122,16 +121,14 @@ static bool was_brought_back(const struct item *item)
 }
 
 /* On the first object that was asked for and is back; else on any that is. */
-static int add_event(const struct run *run, struct err *err)
+static int add_event(struct undelete *u, struct err *err)
 {
-	struct undelete *u = run->u;
 	struct arena *arena = u->arena;
 	struct tree *event = tree_map(arena), *metadata = tree_map(arena), *about = tree_map(arena),
 		    *source = tree_map(arena);
 	scoped(buf) struct buf body = BUF_INIT(16 * 1024);
 	const struct item *item = NULL;
 	size_t count = 0;
-	char now[21];
 
 	for (size_t i = 0; i < u->items.count; i++)
 		if (was_brought_back(u->items.list[i]) && !count++)
@@ -142,7 +139,7 @@ static int add_event(const struct run *run, struct err *err)
 	if (!item)
 		return 0;
 	const struct tree *stored = item_is_encrypted(item) ? NULL : item->object;
-	time_text(now_unix(), now);
+	const char *now = TIME_TEXT(now_unix());
 	tree_set_string(arena, metadata, "generateName", "undelete-");
 	tree_set_string(arena, about, "apiVersion", tree_string(stored, "apiVersion"));
 	tree_set_string(arena, about, "kind", tree_string(stored, "kind"));
@@ -155,7 +152,7 @@ static int add_event(const struct run *run, struct err *err)
 	tree_set(arena, event, "source", source);
 	tree_set_string(arena, event, "type", "Normal");
 	tree_set_string(arena, event, "reason", "Undeleted");
-	tree_set_string(arena, event, "message", event_message(run, count));
+	tree_set_string(arena, event, "message", event_message(u, count));
 	tree_set_string(arena, event, "firstTimestamp", now);
 	tree_set_string(arena, event, "lastTimestamp", now);
 	if (json_write(event, true, &body, err))
@@ -233,7 +230,7 @@ static int put_and_check(struct node *node, void *arg, struct err *err)
 	progress_line(&run->progress, "reading the objects through the API");
 	if (undelete_check(u, SERVED_MS, err))
 		return -1;
-	if (add_event(run, &why))
+	if (add_event(u, &why))
 		print_warning("no Event was recorded: %s", why.text);
 	if (!run->pause.version)
 		return 0;

@@ -18,12 +18,6 @@ static int refuse_changed(const struct reversion *r, struct err *err)
 
 /* --- through the API */
 
-static bool is_same_object(const struct tree *a, const struct tree *b)
-{
-	return text_same(stored_object_uid(a), stored_object_uid(b)) &&
-	       !stored_object_is_deleting(b);
-}
-
 static int check_result(struct arena *arena, const struct tree *sent, const struct tree *result,
 			struct err *err)
 {
@@ -47,7 +41,8 @@ static int update(const struct revert_io *io, const struct reversion *r, struct 
 		if (!now)
 			return -1;
 		const struct tree *wanted = revert_merge(arena, r, now);
-		if (!is_same_object(r->now.object, now))
+		if (!text_same(stored_object_uid(r->now.object), stored_object_uid(now)) ||
+		    stored_object_is_deleting(now))
 			return refuse_changed(r, err);
 		if (object_same_content(arena, now, wanted))
 			return 0;

@@ -44,17 +44,19 @@ static void add_note(struct arena *arena, struct tree *notes, const char *topic,
 	tree_add(notes, note);
 }
 
-static const char *cron_job_note(struct arena *arena, const struct item *item)
+#define add_notef(arena, notes, topic, ...) \
+	add_note(arena, notes, topic, arena_printf(arena, __VA_ARGS__))
+
+static void note_cron_job(struct arena *arena, const struct item *item, struct tree *notes)
 {
 	const struct tree *spec = tree_get(item->object, "spec");
 	const char *last = tree_text(tree_at(item->object, "status", "lastScheduleTime", NULL));
 
-	if (!item_is(item, "cronjobs") || !tree_string(spec, "schedule") ||
-	    tree_is_true(spec, "suspend"))
-		return NULL;
-	return arena_printf(arena, "%s runs at once if \"%s\" was due since %s",
-			    object_id_place(arena, &item->id), tree_string(spec, "schedule"),
-			    last ? last : "it was created");
+	if (item_is(item, "cronjobs") && tree_string(spec, "schedule") &&
+	    !tree_is_true(spec, "suspend"))
+		add_notef(arena, notes, "cronjob", "%s runs at once if \"%s\" was due since %s",
+			  object_id_place(arena, &item->id), tree_string(spec, "schedule"),
+			  last ? last : "it was created");
 }
 
 static void note_data(struct arena *arena, const struct item *item, struct tree *notes)
@@ -62,23 +64,19 @@ static void note_data(struct arena *arena, const struct item *item, struct tree 
 	const char *place = object_id_place(arena, &item->id);
 
 	if (item->verdict == VERDICT_LEFT_OUT && item->data_lost)
-		add_note(arena, notes, "data lost",
-			 arena_printf(arena,
-				      "%s: volume %s was deleted; a StatefulSet gets an empty one",
-				      place, item_volume_name(item)));
+		add_notef(arena, notes, "data lost",
+			  "%s: volume %s was deleted; a StatefulSet gets an empty one", place,
+			  item_volume_name(item));
 	if (item->protected)
-		add_note(arena, notes, "first aid",
-			 arena_printf(
-				 arena,
-				 "%s: its volume has the reclaim policy Retain until the PVC is "
-				 "back, or you say no",
-				 place));
+		add_notef(arena, notes, "first aid",
+			  "%s: its volume has the reclaim policy Retain until the PVC is "
+			  "back, or you say no",
+			  place);
 	else if (item->data_at_risk)
-		add_note(arena, notes, "data at risk",
-			 arena_printf(arena,
-				      "%s: its volume is erased as soon as the PVC is gone.  To "
-				      "prevent that now: %s",
-				      place, first_aid_command(arena, item, "Retain")));
+		add_notef(arena, notes, "data at risk",
+			  "%s: its volume is erased as soon as the PVC is gone.  To "
+			  "prevent that now: %s",
+			  place, first_aid_command(arena, item, "Retain"));
 }
 
 static void note_item(const struct undelete *u, struct arena *arena, const struct item *item,
@@ -90,16 +88,13 @@ static void note_item(const struct undelete *u, struct arena *arena, const struc
 	if (!item_is_written(item))
 		return;
 	if (!item->requested && object_id_holds_others(&item->id))
-		add_note(arena, notes, "needed",
-			 arena_printf(arena,
-				      "%s comes with it, but not all that it held; for that: "
-				      "kubectl etcd-backup undelete %s%s",
-				      place, place, from_flag(u)));
+		add_notef(arena, notes, "needed",
+			  "%s comes with it, but not all that it held; for that: "
+			  "kubectl etcd-backup undelete %s%s",
+			  place, place, from_flag(u));
 	if (item->blocked_by)
-		add_note(arena, notes, "webhook",
-			 arena_printf(arena, "%s: %s", place, item->blocked_by));
-	if (cron_job_note(arena, item))
-		add_note(arena, notes, "cronjob", cron_job_note(arena, item));
+		add_notef(arena, notes, "webhook", "%s: %s", place, item->blocked_by);
+	note_cron_job(arena, item, notes);
 }
 
 static bool is_cancelled(const struct item *item)
@@ -145,7 +140,7 @@ static void note_all(const struct undelete *u, struct arena *arena, struct tree 
 	if (count > 4 * NAMES_SHOWN)
 		names = arena_printf(arena, "%s and %zu more", names, count - 4 * NAMES_SHOWN);
 	if (count)
-		add_note(arena, notes, topic, arena_printf(arena, "%s: %s", text, names));
+		add_notef(arena, notes, topic, "%s: %s", text, names);
 }
 
 /* Names the deletions of the incident that are neither undone nor in the plan. */
@@ -167,13 +162,11 @@ static void note_incident(const struct undelete *u, struct arena *arena, uint64_
 			rest[count++] = one;
 	}
 	if (count)
-		add_note(arena, notes, "incident",
-			 arena_printf(
-				 arena,
-				 "also deleted then, and not in this plan: %s.  To take it all: "
-				 "kubectl etcd-backup undelete --incident %llu%s",
-				 incident_text(arena, rest, count, 4 * NAMES_SHOWN),
-				 (unsigned long long)incident, from_flag(u)));
+		add_notef(arena, notes, "incident",
+			  "also deleted then, and not in this plan: %s.  To take it all: "
+			  "kubectl etcd-backup undelete --incident %llu%s",
+			  incident_text(arena, rest, count, 4 * NAMES_SHOWN),
+			  (unsigned long long)incident, from_flag(u));
 }
 
 static void note_incidents(const struct undelete *u, struct arena *arena, struct tree *notes)
@@ -215,18 +208,14 @@ static struct tree *make_notes(const struct undelete *u, struct arena *arena)
 	for (size_t i = 0; i < cluster_host_count(&u->found.cluster) && !elsewhere; i++)
 		elsewhere = u->found.hosts[i].api.etcd_overrides;
 	if (elsewhere)
-		add_note(arena, notes, "other etcd",
-			 arena_printf(arena, "nothing comes back of: %s", elsewhere));
+		add_notef(arena, notes, "other etcd", "nothing comes back of: %s", elsewhere);
 	return notes;
 }
 
 struct tree *undelete_document(const struct undelete *u, bool done, struct arena *arena)
 {
-	struct tree *top = tree_map(arena), *sources = tree_list(arena),
-		    *objects = tree_list(arena);
+	struct tree *top = tree_map(arena), *objects = tree_list(arena);
 
-	for (const struct tree *at = u->sources->first; at; at = at->next)
-		tree_add(sources, tree_new_string(arena, at->text));
 	for (size_t i = 0; i < u->items.count; i++) {
 		const struct item *item = u->items.list[i];
 		if (!is_shown(item))
@@ -245,17 +234,10 @@ struct tree *undelete_document(const struct undelete *u, bool done, struct arena
 	}
 	tree_set_kind(arena, top, done ? "UndeleteResult" : "UndeletePlan");
 	tree_set_string(arena, top, "cluster", u->found.cluster.name);
-	tree_set(arena, top, "sources", sources);
+	tree_set_shared(arena, top, "sources", u->sources);
 	tree_set(arena, top, "objects", objects);
 	tree_set(arena, top, "notes", make_notes(u, arena));
 	return top;
-}
-
-static bool is_same_line(const struct tree *a, const struct tree *b)
-{
-	return text_same(tree_string(a, "resource"), tree_string(b, "resource")) &&
-	       text_same(tree_string(a, "action"), tree_string(b, "action")) &&
-	       text_same(tree_string(a, "reason"), tree_string(b, "reason"));
 }
 
 /* One line for each resource and reason.  The objects of a resource follow each other. */
@@ -273,7 +255,8 @@ static void show_verdict(struct arena *arena, const struct tree *objects, enum v
 			continue;
 		for (const struct tree *at = first;
 		     at && text_same(tree_string(at, "resource"), resource); at = at->next, k++) {
-			if (!is_same_line(first, at))
+			if (!text_same(tree_string(at, "action"), verdicts[verdict].action) ||
+			    !text_same(tree_string(at, "reason"), reason))
 				continue;
 			shown[k] = true;
 			if (count++ < NAMES_SHOWN && !text_same(resource, "events"))

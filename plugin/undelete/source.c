@@ -22,25 +22,14 @@ static int add_stored_key(void *arg, const struct etcd_kv *kv, struct err *err)
 	return 0;
 }
 
-static int list_keys(struct undelete *u, const struct source *source, struct arena *arena,
-		     struct etcd_records *out, struct err *err)
-{
-	return source->db
-		       ? etcd_keys_each(source->db->keys, add_stored_key,
-					&(struct listing){ arena, out }, err)
-		       : etcd_records_list(u->etcd, u->prefix, source->revision, arena, out, err);
-}
-
 static int fetch_values(struct undelete *u, const struct source *source,
 			struct etcd_record *const records[], size_t count, struct err *err)
 {
 	if (!source->db)
 		return etcd_records_fetch(u->etcd, records, count, source->revision, u->arena, err);
 	for (size_t i = 0; i < count; i++) {
-		const struct bolt_slice key = { (const uint8_t *)records[i]->key,
-						strlen(records[i]->key) };
 		struct etcd_kv kv;
-		if (!etcd_keys_find(source->db->keys, key, &kv) ||
+		if (!etcd_keys_find(source->db->keys, bolt_text(records[i]->key), &kv) ||
 		    !etcd_record_decode(u->arena, kv.stored.data, kv.stored.len, true, records[i]))
 			return err_set(err, ERR_CORRUPT, "%.200s cannot be read", records[i]->key);
 	}
@@ -69,13 +58,6 @@ static bool is_near(const struct candidate *root, const struct candidate *other)
 	       text_same(id->namespace_, text_same(root->id.resource, "namespaces")
 						 ? root->id.name
 						 : root->id.namespace_);
-}
-
-static bool has_changed(const struct undelete *u, const struct etcd_record *before)
-{
-	const struct etcd_record *now = etcd_records_find(&u->now, before->key);
-
-	return !now || now->modified != before->modified;
 }
 
 /*
@@ -115,7 +97,8 @@ static void find_candidates(struct undelete *u, const struct etcd_records *keys,
 		if ((roots[found] = find_root(&targets[k], all, known)))
 			root_keys[k] = roots[found++]->record->key;
 	for (size_t i = 0; found && i < known; i++) {
-		bool matters = has_changed(u, all[i].record);
+		const struct etcd_record *now = etcd_records_find(&u->now, all[i].record->key);
+		bool matters = !now || now->modified != all[i].record->modified;
 		for (size_t k = 0; k < found && !matters; k++)
 			matters = roots[k] == &all[i] || is_near(roots[k], &all[i]);
 		if (!matters)
@@ -270,9 +253,11 @@ int source_take(struct undelete *u, const struct source *source, struct target t
 	scoped(etcd_records) struct etcd_records keys = { .list = NULL };
 	scoped(items) struct items items = { .list = NULL };
 	const char **root_keys = arena_alloc(arena, count * sizeof(char *));
+	struct listing listing = { arena, &keys };
 	bool taken = false;
 
-	if (list_keys(u, source, arena, &keys, err))
+	if (source->db ? etcd_keys_each(source->db->keys, add_stored_key, &listing, err)
+		       : etcd_records_list(u->etcd, u->prefix, source->revision, arena, &keys, err))
 		return -1;
 	find_candidates(u, &keys, targets, count, root_keys, &items);
 	if (read_items(u, source, &items, err))

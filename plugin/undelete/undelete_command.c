@@ -5,22 +5,6 @@
 
 #include "plugin/cli/options.h"
 
-static bool only_lists(const struct options *opts)
-{
-	return !opts->arg_count && !opts->history.since && !opts->incident;
-}
-
-static int check_options(const struct options *opts, struct err *err)
-{
-	if (!!opts->arg_count + !!opts->history.since + !!opts->incident > 1)
-		return err_set(err, ERR_USAGE, "give either names, or --since, or --incident");
-	if (opts->incident && !strchr(opts->incident, '/') && opts->namespace_)
-		return err_set(err, ERR_USAGE, "--incident takes all namespaces: omit -n");
-	if (opts->pitr.at && !opts->arg_count)
-		return err_set(err, ERR_USAGE, "--at needs the names of objects");
-	return 0;
-}
-
 /* It is a success only if all that was asked for is as it was. */
 static int check_outcome(const struct undelete *u, struct err *err)
 {
@@ -128,9 +112,13 @@ static int cmd_undelete(const struct options *opts, struct err *err)
 	};
 	scoped(undelete) struct undelete u = { .settings = &settings };
 
-	if (check_options(opts, err))
-		return -1;
-	if (!only_lists(opts))
+	if (!!opts->arg_count + !!opts->history.since + !!opts->incident > 1)
+		return err_set(err, ERR_USAGE, "give either names, or --since, or --incident");
+	if (opts->incident && !strchr(opts->incident, '/') && opts->namespace_)
+		return err_set(err, ERR_USAGE, "--incident takes all namespaces: omit -n");
+	if (opts->pitr.at && !opts->arg_count)
+		return err_set(err, ERR_USAGE, "--at needs the names of objects");
+	if (opts->arg_count || opts->history.since || opts->incident)
 		return bring_back(opts, &u, err);
 	return undelete_connect(&settings, &u, err) ? -1 : undelete_list(&u, err);
 }

@@ -6,10 +6,7 @@
 
 static bool list_has(const struct tree *map, const char *key, const char *text)
 {
-	for (const struct tree *at = tree_first(map, key); at; at = at->next)
-		if (text_same(tree_text(at), text))
-			return true;
-	return false;
+	return tree_find(tree_get(map, key), NULL, text);
 }
 
 static bool intercepts_new_pods(const struct tree *webhook)

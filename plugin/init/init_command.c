@@ -359,17 +359,6 @@ static void add_unit_flag(struct init *init, const char *name, const char *value
 		template_add(&init->schedule.s3, arena_printf(init->arena, "--%s=%s", name, value));
 }
 
-static void plan_units(struct init *init)
-{
-	const struct options *o = &init->opts;
-
-	init->units = default_path(init, true, "-systemd");
-	add_unit_flag(init, "nodes", o->discover.nodes);
-	add_unit_flag(init, "ssh-jump", o->ssh.jump);
-	add_unit_flag(init, "ssh-port",
-		      o->ssh.port ? arena_printf(init->arena, "%u", o->ssh.port) : NULL);
-}
-
 static int plan_schedule(struct init *init, struct err *err)
 {
 	struct options *o = &init->opts;
@@ -395,7 +384,11 @@ static int plan_schedule(struct init *init, struct err *err)
 	o->store.s3 = s3;
 	s->s3_ca = ca;
 	if (init->way == WAY_UNITS) {
-		plan_units(init);
+		init->units = default_path(init, true, "-systemd");
+		add_unit_flag(init, "nodes", o->discover.nodes);
+		add_unit_flag(init, "ssh-jump", o->ssh.jump);
+		add_unit_flag(init, "ssh-port",
+			      o->ssh.port ? arena_printf(init->arena, "%u", o->ssh.port) : NULL);
 		return 0;
 	}
 	init->jobs.arena = init->arena;

@@ -44,15 +44,6 @@ static struct tree *new_secret(const struct init_jobs *jobs)
 	return secret;
 }
 
-static bool is_ours(const struct tree *live)
-{
-	for (const struct tree *at = tree_first(tree_get(live, "metadata"), "managedFields"); at;
-	     at = at->next)
-		if (text_same(tree_string(at, "manager"), APPLY_MANAGER))
-			return true;
-	return false;
-}
-
 /* The API server records these times, so an init that was interrupted loses none. */
 static void note_change_time(struct init_jobs *jobs, const struct tree *live)
 {
@@ -103,7 +94,8 @@ static int plan_secret(struct init_jobs *jobs, struct err *err)
 
 	if (apply_find(jobs->kube, jobs->arena, secret, &live, err))
 		return -1;
-	jobs->keeps_secret = live && !is_ours(live);
+	jobs->keeps_secret = live && !tree_find(tree_at(live, "metadata", "managedFields", NULL),
+						"manager", APPLY_MANAGER);
 	note_change_time(jobs, live);
 	if (jobs->keeps_secret)
 		return 0;

@@ -151,10 +151,8 @@ static int wait_for_segment(struct watch *w, uint64_t after, const char *what, s
  */
 static int restart_archive(const struct watch *w, struct err *err)
 {
-	struct err problem = ERR_INIT;
-
 	if (!w->jobs->updates_secret &&
-	    !check_pods(w, w->jobs->arena, w->archive_pods, NULL, &problem))
+	    !check_pods(w, w->jobs->arena, w->archive_pods, NULL, NO_ERR))
 		return 0;
 	return delete (w, w->archive_pods, err);
 }

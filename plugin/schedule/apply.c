@@ -17,9 +17,7 @@ const struct tree *manifest_read(struct arena *arena, const char *text, struct e
 		const struct tree *read = yaml_parse(arena, text, len, OBJECT_MAX, err);
 		if (!read)
 			return NULL;
-		struct tree *object = tree_map(arena);
-		object->first = read->first;
-		tree_add(list, object);
+		tree_set_shared(arena, list, NULL, read);
 	}
 	return list;
 }
@@ -27,16 +25,15 @@ const struct tree *manifest_read(struct arena *arena, const char *text, struct e
 int manifest_print(enum output output, struct arena *arena, const struct buf *text,
 		   const struct tree *objects, struct err *err)
 {
-	struct tree *list = tree_map(arena), *items = tree_list(arena);
+	struct tree *list = tree_map(arena);
 
 	if (output != OUTPUT_JSON) {
 		print_raw(buf_str(text), text->len);
 		return print_flush(err);
 	}
-	items->first = objects->first;
 	tree_set_string(arena, list, "apiVersion", "v1");
 	tree_set_string(arena, list, "kind", "List");
-	tree_set(arena, list, "items", items);
+	tree_set_shared(arena, list, "items", objects);
 	return print_tree(list, OUTPUT_JSON, err);
 }
 
@@ -45,11 +42,7 @@ static bool has_argument(const struct tree *cronjob, const char *argument)
 	const struct tree *pod =
 		tree_at(cronjob, "spec", "jobTemplate", "spec", "template", "spec", NULL);
 
-	for (const struct tree *at = tree_first(tree_first(pod, "containers"), "args"); at;
-	     at = at->next)
-		if (text_same(tree_text(at), argument))
-			return true;
-	return false;
+	return tree_find(tree_get(tree_first(pod, "containers"), "args"), NULL, argument);
 }
 
 static int refuse_lost_ca(const struct schedule *s, struct err *err)

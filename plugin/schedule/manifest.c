@@ -12,69 +12,40 @@ enum { REQUEST_MS = 10 * 1000 };
 extern const char text_cronjob_yaml[], text_drill_yaml[], text_store_ca_yaml[],
 	text_archive_yaml[]; /* embedded by the Makefile */
 
-/* The template's placeholders, as indexes into filling.values. */
-enum value {
-	NAMESPACE,
-	NAME,
-	CRON,
-	TIME_ZONE,
-	IMAGE,
-	SECRET,
-	NODE_LABEL,
-	NODE,
-	TAINT,
-	EFFECT,
-	ARG,
-	VOLUME,
-	FILE_,
-	FILE_TYPE,
-	CAPABILITY,
-	CRONJOB,
-	DRILL_CRON,
-	DRILL_ARG,
-	DRILL_SECRET,
-	ETCD_IMAGE,
-	SAVE_ARG, /* those that only the CronJob gets; ARG is for the Deployment too */
-	WAL_DIR,
-	S3_CA,
-	CA_VOLUME,
-	S3_ROLE,
-	TOKEN_VOLUME,
-	VARIABLE,
-	VARIABLE_VALUE,
-	VALUES
-};
+/* The template's placeholders.  Only the CronJob gets SAVE_ARG; ARG is for the Deployment too. */
+#define VALUE_LIST(X)                   \
+	X(NAMESPACE, "namespace")       \
+	X(NAME, "name")                 \
+	X(CRON, "cron")                 \
+	X(TIME_ZONE, "time-zone")       \
+	X(IMAGE, "image")               \
+	X(SECRET, "secret")             \
+	X(NODE_LABEL, "node-label")     \
+	X(NODE, "node")                 \
+	X(TAINT, "taint")               \
+	X(EFFECT, "effect")             \
+	X(ARG, "arg")                   \
+	X(VOLUME, "volume")             \
+	X(FILE_, "file")                \
+	X(FILE_TYPE, "file-type")       \
+	X(CAPABILITY, "capability")     \
+	X(CRONJOB, "cronjob")           \
+	X(DRILL_CRON, "drill-cron")     \
+	X(DRILL_ARG, "drill-arg")       \
+	X(DRILL_SECRET, "drill-secret") \
+	X(ETCD_IMAGE, "etcd-image")     \
+	X(SAVE_ARG, "save-arg")         \
+	X(WAL_DIR, "wal-directory")     \
+	X(S3_CA, "s3-ca")               \
+	X(CA_VOLUME, "ca-volume")       \
+	X(S3_ROLE, "s3-role")           \
+	X(TOKEN_VOLUME, "token-volume") \
+	X(VARIABLE, "variable")         \
+	X(VARIABLE_VALUE, "variable-value")
 
-static const char *const value_names[VALUES] = {
-	[NAMESPACE] = "namespace",
-	[NAME] = "name",
-	[CRON] = "cron",
-	[TIME_ZONE] = "time-zone",
-	[IMAGE] = "image",
-	[SECRET] = "secret",
-	[NODE_LABEL] = "node-label",
-	[NODE] = "node",
-	[TAINT] = "taint",
-	[EFFECT] = "effect",
-	[ARG] = "arg",
-	[VOLUME] = "volume",
-	[FILE_] = "file",
-	[FILE_TYPE] = "file-type",
-	[CAPABILITY] = "capability",
-	[CRONJOB] = "cronjob",
-	[DRILL_CRON] = "drill-cron",
-	[DRILL_ARG] = "drill-arg",
-	[DRILL_SECRET] = "drill-secret",
-	[ETCD_IMAGE] = "etcd-image",
-	[SAVE_ARG] = "save-arg",
-	[WAL_DIR] = "wal-directory",
-	[S3_CA] = "s3-ca",
-	[CA_VOLUME] = "ca-volume",
-	[S3_ROLE] = "s3-role",
-	[TOKEN_VOLUME] = "token-volume",
-	[VARIABLE] = "variable",
-	[VARIABLE_VALUE] = "variable-value",
-};
+#define X(index, text) index,
+enum value { VALUE_LIST(X) VALUES }; /* indexes into filling.values */
+#undef X
 
 struct filling {
 	struct arena *arena;
@@ -91,15 +62,10 @@ static void fill_in(struct filling *f, enum value value, const char *item)
 	template_add(&f->values[value], item);
 }
 
-static void add_flag_to(struct filling *f, enum value list, const char *name, const char *value)
+static void add_flag(struct filling *f, enum value list, const char *name, const char *value)
 {
 	if (value)
 		fill_in(f, list, arena_printf(f->arena, "--%s=%s", name, value));
-}
-
-static void add_flag(struct filling *f, const char *name, const char *value)
-{
-	add_flag_to(f, ARG, name, value);
 }
 
 /* Validates the arguments as `save` does, so that a mistake shows now and not every night. */
@@ -109,17 +75,17 @@ static int add_args(struct filling *f, const char *cluster, const struct cluster
 	scoped(save_target) struct save_target target = { .arena = NULL };
 	const char *endpoints = NULL;
 
-	add_flag(f, "to", s->save->store->to);
-	add_flag(f, "cluster", cluster);
+	add_flag(f, ARG, "to", s->save->store->to);
+	add_flag(f, ARG, "cluster", cluster);
 	for (size_t i = 0; f->stacked && i < members->count; i++)
 		endpoints =
 			arena_join_list(f->arena, endpoints, ",", members->members[i].client_url);
-	add_flag(f, "endpoints", endpoints);
-	add_flag_to(f, SAVE_ARG, "cronjob", arena_printf(f->arena, "%s/%s", s->namespace, s->name));
-	add_flag(f, "push-metrics", s->push_metrics);
+	add_flag(f, ARG, "endpoints", endpoints);
+	add_flag(f, SAVE_ARG, "cronjob", arena_printf(f->arena, "%s/%s", s->namespace, s->name));
+	add_flag(f, ARG, "push-metrics", s->push_metrics);
 	template_add_all(&f->values[ARG], &s->s3);
 	template_add_all(&f->values[SAVE_ARG], &s->keep);
-	add_flag_to(f, SAVE_ARG, "prune", s->keep.count ? "true" : NULL);
+	add_flag(f, SAVE_ARG, "prune", s->keep.count ? "true" : NULL);
 	if (s->keep.count && prune_check(s->prune, err))
 		return err_in(err, "--prune");
 	if (save_target_init(&target, s->save, err))
@@ -127,13 +93,13 @@ static int add_args(struct filling *f, const char *cluster, const struct cluster
 	for (size_t i = 0; i < target.recipients.count; i++) {
 		char text[AGE_RECIPIENT_TEXT];
 		age_recipient_text(target.recipients.items[i], text);
-		add_flag(f, "encrypt-to", text);
+		add_flag(f, ARG, "encrypt-to", text);
 	}
-	add_flag_to(f, SAVE_ARG, "with-pki",
-		    s->save->with_pki == CHOICE_DEFAULT ? NULL
-		    : s->save->with_pki == CHOICE_TRUE  ? "true"
-							: "false");
-	add_flag(f, "plaintext", s->save->plaintext ? "true" : NULL);
+	add_flag(f, SAVE_ARG, "with-pki",
+		 s->save->with_pki == CHOICE_DEFAULT ? NULL
+		 : s->save->with_pki == CHOICE_TRUE  ? "true"
+						     : "false");
+	add_flag(f, ARG, "plaintext", s->save->plaintext ? "true" : NULL);
 	return 0;
 }
 
@@ -154,7 +120,7 @@ static void add_s3_role(struct filling *f, const char *role)
 		return;
 	fill_in(f, S3_ROLE, role);
 	fill_in(f, TOKEN_VOLUME, "s3-token");
-	for (size_t i = 0; i < sizeof(variables) / sizeof(variables[0]); i++) {
+	for (size_t i = 0; i < LENGTH(variables); i++) {
 		fill_in(f, VARIABLE, variables[i][0]);
 		fill_in(f, VARIABLE_VALUE, variables[i][1]);
 	}
@@ -243,12 +209,9 @@ static const struct tree *read_needs(struct filling *f, const char *node, struct
 	const struct tree *list = kube_get(kube, f->arena, path, deadline_in(REQUEST_MS), err);
 	struct tree *pods = tree_list(f->arena);
 
-	for (const struct tree *at = tree_first(list, "items"); at; at = at->next) {
-		struct tree *pod = tree_map(f->arena);
-		pod->first = at->first;
+	for (const struct tree *at = tree_first(list, "items"); at; at = at->next)
 		if (tree_at(at, "metadata", "annotations", "kubernetes.io/config.mirror", NULL))
-			tree_add(pods, pod);
-	}
+			tree_set_shared(f->arena, pods, NULL, at);
 	return list ? pod_needs(f->arena, pods) : NULL;
 }
 
@@ -400,12 +363,12 @@ static int add_drill(struct filling *f, const char *cluster, const struct member
 	fill_in(f, DRILL_CRON, s->drill_cron);
 	fill_in(f, DRILL_SECRET, s->drill_secret);
 	fill_in(f, ETCD_IMAGE, m->image);
-	add_flag_to(f, DRILL_ARG, "from", s->save->store->to);
-	add_flag_to(f, DRILL_ARG, "at", s->ships_wal ? "last" : NULL);
-	add_flag_to(f, DRILL_ARG, "cluster", cluster);
-	add_flag_to(f, DRILL_ARG, "cronjob", arena_printf(f->arena, "%s/%s", s->namespace, name));
-	add_flag_to(f, DRILL_ARG, "push-metrics", s->push_metrics);
-	add_flag_to(f, DRILL_ARG, "identity", s->save->plaintext ? NULL : "/keys/identity");
+	add_flag(f, DRILL_ARG, "from", s->save->store->to);
+	add_flag(f, DRILL_ARG, "at", s->ships_wal ? "last" : NULL);
+	add_flag(f, DRILL_ARG, "cluster", cluster);
+	add_flag(f, DRILL_ARG, "cronjob", arena_printf(f->arena, "%s/%s", s->namespace, name));
+	add_flag(f, DRILL_ARG, "push-metrics", s->push_metrics);
+	add_flag(f, DRILL_ARG, "identity", s->save->plaintext ? NULL : "/keys/identity");
 	template_add_all(&f->values[DRILL_ARG], &s->s3);
 	return check_image_volumes(f, kube, err);
 }
@@ -441,10 +404,11 @@ int manifest_write(const struct discover_settings *settings, const struct schedu
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(discovery) struct discovery d = { .arena = NULL };
-	struct filling f = { .arena = arena };
 
-	for (size_t i = 0; i < VALUES; i++)
-		f.values[i].name = value_names[i];
+#define X(index, text) { .name = text },
+	struct filling f = { .arena = arena, .values = { VALUE_LIST(X) } };
+#undef X
+
 	fill_in(&f, NAMESPACE, s->namespace);
 	fill_in(&f, NAME, s->name);
 	fill_in(&f, CRONJOB, s->name);

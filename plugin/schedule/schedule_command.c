@@ -1,13 +1,14 @@
 /*
  * schedule: prints what makes regular saves: a CronJob, or systemd units.
  */
+#include "cluster/earlier_nodes.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/version.h"
 #include "plugin/schedule/apply.h"
 #include "plugin/schedule/manifest.h"
 #include "plugin/schedule/times.h"
 #include "plugin/schedule/units.h"
-#include "plugin/schedule/warn_keys.h"
+#include "store/catalog.h"
 
 /* Adds the table's string and bool flags that are set, as --name=value. */
 static void add_flags(struct template_value *value, struct arena *arena, const struct options *opts,
@@ -138,12 +139,43 @@ static int check_other_schedules(struct kube *kube, const struct schedule *s, st
 	return 0;
 }
 
+#define ADVICE                                                                                \
+	"Without them, rebuild cannot use the job's snapshots.  Add --with-pki, or run this " \
+	"now and after each upgrade: kubectl etcd-backup save --to %s --encrypt-to age1..."
+
+/*
+ * A CronJob without --with-pki fills a store that `rebuild` cannot use by itself.  So this warns
+ * unless a snapshot there has the control plane's files of the kubeconfig's cluster.  It does
+ * nothing if --with-pki was given, be it true or false.
+ */
+static void warn_no_keys(const struct save_settings *settings, const struct kubeconfig *config)
+{
+	const char *url = settings->store->to;
+	scoped(store) struct store *store = NULL;
+	scoped(catalog) struct catalog catalog = { .arena = NULL };
+	struct err err = ERR_INIT;
+
+	if (settings->with_pki != CHOICE_DEFAULT)
+		return;
+	if (store_options_open(settings->store, url, -1, &store, &err) ||
+	    catalog_read(store, &catalog, &err)) {
+		print_warning("cannot tell whether %s has the control plane's keys (%s).  " ADVICE,
+			      url, err.text, url);
+		return;
+	}
+	for (size_t i = 0; i < catalog.count; i++) {
+		const struct catalog_entry *entry = &catalog.entries[i];
+		if (entry->state == CATALOG_OK && entry->metadata.control_plane_files.name &&
+		    metadata_fits_kubeconfig(&entry->metadata, config))
+			return;
+	}
+	print_warning("nothing in %s has the control plane's keys.  " ADVICE, url, url);
+}
+
 static int cmd_schedule(const struct options *opts, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(kube) struct kube *kube = NULL;
 	scoped(buf) struct buf text = BUF_INIT(MANIFEST_TEXT_MAX);
-	const struct tree *objects = NULL;
 	struct schedule s;
 
 	if (check_flags(opts, err) || schedule_options_read(opts, arena, &s, err))
@@ -153,15 +185,15 @@ static int cmd_schedule(const struct options *opts, struct err *err)
 			print_line("# %s\n%s", at->key, at->text);
 		return print_flush(err);
 	}
-	kube = kube_new(&opts->kube, err);
+	scoped(kube) struct kube *kube = kube_new(&opts->kube, err);
 	if (!kube || manifest_write(&opts->discover, &s, kube, &text, err))
 		return -1;
-	objects = manifest_read(arena, buf_str(&text), err);
+	const struct tree *objects = manifest_read(arena, buf_str(&text), err);
 	if (!objects || check_other_schedules(kube, &s, err) ||
 	    manifest_print(opts->print.output, arena, &text, objects, err))
 		return -1;
 	apply_hint_leftovers(&s, kube);
-	schedule_warn_no_keys(&opts->save, &kube->config);
+	warn_no_keys(&opts->save, &kube->config);
 	return 0;
 }
 

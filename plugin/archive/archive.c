@@ -50,7 +50,7 @@ static int resume(struct attempt *attempt, struct err *err)
 	if (!stored.base)
 		return needs_chain(f, "the store has no snapshot with this WAL", err);
 	const struct wal_segment last = *stored.newest;
-	if (stored_wal_newest_hash(f, &stored, hash, err)) {
+	if (wal_segment_get(f->wal, stored.newest, follower_ca(f), NULL, NULL, hash, err)) {
 		f->cannot_continue = err->code == ERR_CORRUPT;
 		return -1;
 	}
@@ -73,21 +73,13 @@ static int resume(struct attempt *attempt, struct err *err)
 	return write_state(f, false, err);
 }
 
-static int open_member(struct node *node, struct attempt *attempt, struct err *err)
-{
-	const struct discovery *d = attempt->found;
-
-	return follower_open(&attempt->follower, node, &d->cluster.members[node->index], d->no_ssh,
-			     err);
-}
-
 /* The jobs run on a worker, so that a signal ends them. */
 
 static int job_continue(struct node *node, void *arg, struct err *err)
 {
 	struct attempt *attempt = arg;
 
-	if (open_member(node, attempt, err))
+	if (follower_open(&attempt->follower, node, attempt->found, err))
 		return -1;
 	if (!resume(attempt, err))
 		return follower_run(&attempt->follower, err);
@@ -99,7 +91,7 @@ static int job_begin(struct node *node, void *arg, struct err *err)
 {
 	struct attempt *attempt = arg;
 
-	if (open_member(node, attempt, err))
+	if (follower_open(&attempt->follower, node, attempt->found, err))
 		return -1;
 	return follower_begin(&attempt->follower, attempt->overlap, err);
 }

@@ -136,9 +136,10 @@ struct follower {
 };
 
 /* Opens the member's WAL and reads its key.  Release the follower even on failure. */
-int follower_open(struct follower *f, struct node *node, const struct member *member, bool is_local,
+int follower_open(struct follower *f, struct node *node, const struct discovery *d,
 		  struct err *err);
 void follower_release(struct follower *f);
+#define follower_scoped follower_release
 
 /* The fingerprint of the CA that our segments are signed under; NULL: they are not signed. */
 const char *follower_ca(const struct follower *f);
@@ -203,10 +204,6 @@ struct stored_wal {
 int stored_wal_read(const struct follower *f, struct stored_wal *out, struct err *err);
 void stored_wal_release(struct stored_wal *stored);
 #define stored_wal_scoped stored_wal_release
-
-/* Reads stored->newest, for the hash of its last entry.  -1: as wal_segment_get(). */
-int stored_wal_newest_hash(const struct follower *f, const struct stored_wal *stored,
-			   char hash[SHA256_TEXT], struct err *err);
 
 /* Whether the member's WAL has an entry with that index and log_entry_hash(). */
 bool follower_has_entry(const struct follower *f, uint64_t index, const char *hash);

@@ -3,10 +3,9 @@
  */
 #include "plugin/archive/archive.h"
 
+#include "base/file.h"
 #include "cluster/cluster_uid.h"
 #include "cluster/member_state.h"
-
-#include <poll.h>
 
 enum { WAIT_MS = 3 * 60 * 1000, LOOK_MS = 2000, ASK_MS = 10 * 1000, RECENT_S = 3600 };
 
@@ -40,7 +39,6 @@ static int await_segment(struct node *node, void *arg, struct err *err)
 	const uint64_t limit = w->given->timeout_ms,
 		       ms = limit && limit < WAIT_MS ? limit : WAIT_MS;
 	scoped(wal_archive) struct wal_archive archive = { .count = 0 };
-	struct pollfd cancel = { node->cancel_fd, POLLIN, 0 };
 	struct etcd_status status;
 	struct wal_state state;
 
@@ -61,8 +59,8 @@ static int await_segment(struct node *node, void *arg, struct err *err)
 		*err = ERR_INIT;
 		/* Leases alone wait for minutes.  This entry does not, and it changes nothing. */
 		etcd_delete(client, w->absent_key, deadline_in(ASK_MS), err);
-		if (poll(&cancel, 1, LOOK_MS) > 0)
-			return err_set(err, ERR_CANCELLED, "interrupted");
+		if (file_wait_cancel(node->cancel_fd, LOOK_MS, err))
+			return -1;
 		w->has_arrived = !wal_archive_list_again(&archive, err) &&
 				 count_beyond(&archive, &status) > before;
 		if (w->has_arrived)
@@ -71,11 +69,6 @@ static int await_segment(struct node *node, void *arg, struct err *err)
 	return err->code
 		       ? -1
 		       : err_set(err, ERR_TIMEOUT, "none has come in %u s", (unsigned)(ms / 1000));
-}
-
-static void follower_scoped(struct follower *f)
-{
-	follower_release(f);
 }
 
 /* The state is not signed, so it can refuse our recipients, but never talk us out of encrypting. */
@@ -89,8 +82,7 @@ static int close_gap_from(struct node *node, void *arg, struct err *err)
 	scoped(stored_wal) struct stored_wal stored = { .base = NULL };
 	char recipients[AGE_RECIPIENTS_HASH];
 
-	if (follower_open(&f, node, &w->view->cluster.members[node->index], false, err) ||
-	    stored_wal_read(&f, &stored, err))
+	if (follower_open(&f, node, w->view, err) || stored_wal_read(&f, &stored, err))
 		return -1;
 	const struct wal_segment *before = stored_wal_before_gap(&stored);
 	if (!before || stored.chain->chain + RECENT_S < stored.newest->until)

@@ -1,10 +1,10 @@
 #include "plugin/archive/archive.h"
 
+#include "base/file.h"
 #include "db/object_name.h"
 #include "steps/paths.h"
 #include "wal/request.h"
 
-#include <poll.h>
 #include <time.h>
 
 /*
@@ -25,18 +25,18 @@ enum {
 	LEAD = 1000, /* entries before a base: they prove that the WAL belongs to it */
 };
 
-int follower_open(struct follower *f, struct node *node, const struct member *member, bool is_local,
-		  struct err *err)
+int follower_open(struct follower *f, struct node *node, const struct discovery *d, struct err *err)
 {
+	const struct member *member = &d->cluster.members[node->index];
 	scoped(mem) char *directory = path_wal(member->data_dir, member->wal_dir);
 	scoped(buf) struct buf chain = BUF_INIT(SIGNATURE_CHAIN_MAX);
 	struct err why = ERR_INIT;
 
 	f->node = node;
 	f->member = member;
-	f->is_local = is_local;
+	f->is_local = d->no_ssh;
 	f->entries = (struct buf)BUF_SECRET(WAL_SEGMENT_MAX);
-	f->reader = wal_reader_open(is_local ? NULL : node, directory, err);
+	f->reader = wal_reader_open(f->is_local ? NULL : node, directory, err);
 	f->client = f->reader ? etcd_client_new(node, member, deadline_in(KEY_MS), err) : NULL;
 	if (!f->client)
 		return -1;
@@ -306,7 +306,6 @@ int follower_ship(struct follower *f, struct err *err)
 
 int follower_run(struct follower *f, struct err *err)
 {
-	struct pollfd cancel = { f->node->cancel_fd, POLLIN, 0 };
 	unsigned stuck = 0;
 
 	do {
@@ -329,6 +328,6 @@ int follower_run(struct follower *f, struct err *err)
 			return -1;
 		if (checks)
 			return 0;
-	} while (poll(&cancel, 1, LOOK_MS) <= 0);
-	return err_set(err, ERR_CANCELLED, "interrupted");
+	} while (!file_wait_cancel(f->node->cancel_fd, LOOK_MS, err));
+	return -1;
 }

@@ -48,12 +48,6 @@ int stored_wal_read(const struct follower *f, struct stored_wal *out, struct err
 	return 0;
 }
 
-int stored_wal_newest_hash(const struct follower *f, const struct stored_wal *stored,
-			   char hash[SHA256_TEXT], struct err *err)
-{
-	return wal_segment_get(f->wal, stored->newest, follower_ca(f), NULL, NULL, hash, err);
-}
-
 static void reader_scoped(struct wal_reader **reader)
 {
 	if (*reader)
@@ -61,10 +55,11 @@ static void reader_scoped(struct wal_reader **reader)
 }
 
 /* The follower's own reader must stay where it is. */
-static struct wal_reader *open_reader_at(const struct follower *f, uint64_t index, struct err *err)
+static struct wal_reader *open_reader_at(const struct follower *f, uint64_t index)
 {
 	scoped(mem) char *directory = path_wal(f->member->data_dir, f->member->wal_dir);
-	struct wal_reader *reader = wal_reader_open(f->is_local ? NULL : f->node, directory, err);
+	struct wal_reader *reader =
+		wal_reader_open(f->is_local ? NULL : f->node, directory, NO_ERR);
 
 	if (reader)
 		reader->source.seek(&reader->source, index);
@@ -72,21 +67,20 @@ static struct wal_reader *open_reader_at(const struct follower *f, uint64_t inde
 }
 
 /* The store shows that this entry is committed, even if the member has not yet marked it so. */
-static bool read_entry(struct wal_reader *reader, uint64_t index, struct wal_entry *out,
-		       struct err *err)
+static bool read_entry(struct wal_reader *reader, uint64_t index, struct wal_entry *out)
 {
-	const int got = reader->source.next(&reader->source, out, err);
+	const int got = reader->source.next(&reader->source, out, NO_ERR);
 
 	return got ? got == 1 && out->index == index : wal_reader_pending(reader, index, out);
 }
 
 bool follower_has_entry(const struct follower *f, uint64_t index, const char *hash)
 {
-	scoped(reader) struct wal_reader *reader = open_reader_at(f, index, NO_ERR);
+	scoped(reader) struct wal_reader *reader = open_reader_at(f, index);
 	struct wal_entry entry;
 	char own[SHA256_TEXT];
 
-	if (!reader || !read_entry(reader, index, &entry, NO_ERR))
+	if (!reader || !read_entry(reader, index, &entry))
 		return false;
 	log_entry_hash(&entry, own);
 	return text_same(own, hash);
@@ -98,15 +92,14 @@ bool follower_has_entry(const struct follower *f, uint64_t index, const char *ha
  */
 static int store_range(const struct follower *f, struct wal_segment range, struct err *err)
 {
-	struct err unread = ERR_INIT;
-	scoped(reader) struct wal_reader *reader = open_reader_at(f, range.first, &unread);
+	scoped(reader) struct wal_reader *reader = open_reader_at(f, range.first);
 	scoped(buf) struct buf entries = BUF_SECRET(WAL_SEGMENT_MAX);
 	struct wal_segment segment = range;
 	struct wal_entry entry;
 
 	for (segment.last = range.first; segment.last <= range.last; segment.last++) {
 		const size_t offset = entries.len;
-		if (!reader || !read_entry(reader, segment.last, &entry, &unread))
+		if (!reader || !read_entry(reader, segment.last, &entry))
 			return 0;
 		entry.seen_ms = range.until * 1000 + 999;
 		if (log_entry_add(&entries, &entry))
@@ -241,10 +234,9 @@ static int replace_damaged(const struct follower *f, const struct stored_wal *s,
 	const int filled = refill(f, twin, err);
 	if (filled < 0)
 		return -1;
-	if (!filled) {
-		err_set(err, ERR_CORRUPT, "a segment is damaged, and the member no longer has it");
-		return -1;
-	}
+	if (!filled)
+		return err_set(err, ERR_CORRUPT,
+			       "a segment is damaged, and the member no longer has it");
 	wal_segment_name(damaged, name);
 	store_remove(f->wal, name, NO_ERR);
 	return 0;

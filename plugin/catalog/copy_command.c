@@ -60,12 +60,18 @@ static int gate_end(struct sink *sink, struct err *err)
 	return sink_end(gate->next, err);
 }
 
+/* A concurrent prune may have removed the object.  That is an error if it is `needed`. */
 static int copy_object(struct store *from, struct store *to, const char *name, const char *sha256,
-		       struct err *err)
+		       bool needed, bool *exists, struct err *err)
 {
-	scoped(store_put) struct store_put *put = store_put(to, name, err);
+	struct store_object object;
 	struct hash_stage tap;
 
+	if (store_find(from, name, &object, exists, err))
+		return -1;
+	if (!*exists)
+		return needed ? err_set(err, ERR_STORE, "%s was removed during the copy", name) : 0;
+	scoped(store_put) struct store_put *put = store_put(to, name, err);
 	if (!put)
 		return -1;
 	struct gate gate = {
@@ -75,19 +81,6 @@ static int copy_object(struct store *from, struct store *to, const char *name, c
 	int failed = store_get(from, name, &tap.sink, err);
 	hash_stage_release(&tap);
 	return failed ? err_in(err, "%s", name) : 0;
-}
-
-/* A concurrent prune may have removed the object.  That is an error if it is `needed`. */
-static int copy_if_exists(struct store *from, struct store *to, const char *name,
-			  const char *sha256, bool needed, bool *exists, struct err *err)
-{
-	struct store_object object;
-
-	if (store_find(from, name, &object, exists, err))
-		return -1;
-	if (*exists)
-		return copy_object(from, to, name, sha256, err);
-	return needed ? err_set(err, ERR_STORE, "%s was removed during the copy", name) : 0;
 }
 
 /* The metadata goes last, because it makes the snapshot visible in the store. */
@@ -106,9 +99,8 @@ static int copy_entry(struct store *from, struct store *to, const struct catalog
 	bool copied[4] = { false };
 
 	for (size_t i = 0; i < 4; i++) {
-		if (!objects[i].name ||
-		    !copy_if_exists(from, to, objects[i].name, objects[i].sha256,
-				    objects[i].name != report, &copied[i], err))
+		if (!objects[i].name || !copy_object(from, to, objects[i].name, objects[i].sha256,
+						     objects[i].name != report, &copied[i], err))
 			continue;
 		for (size_t k = 0; k < i; k++)
 			if (copied[k])

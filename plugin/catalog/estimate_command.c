@@ -38,12 +38,12 @@ static uint64_t projected_bytes(const struct kept *kept, const struct growth *g,
 	return (uint64_t)((double)kept->bytes * (1 + more / (double)(g->used ? g->used : 1)));
 }
 
-static struct tree *cluster_tree(struct arena *arena, const struct kept *kept)
+static struct tree *cluster_tree(struct arena *arena, const struct kept *kept, bool for_table)
 {
 	const struct metadata *r = kept->newest;
 	const struct growth g = growth_between(kept->before, r);
 	struct tree *map = tree_map(arena);
-	char label[CLUSTERS_ID];
+	char label[CLUSTERS_ID], speed[GROWTH_TEXT];
 
 	tree_set_string(arena, map, "cluster", r->cluster.name);
 	tree_set_string(arena, map, "clusterID", clusters_label(r, label));
@@ -61,21 +61,12 @@ static struct tree *cluster_tree(struct arena *arena, const struct kept *kept)
 		tree_set_number(arena, map, "storedSizeIn30Days", projected_bytes(kept, &g, 30));
 		tree_set_number(arena, map, "storedSizeIn365Days", projected_bytes(kept, &g, 365));
 	}
-	return map;
-}
-
-/* What only the table shows. */
-static void add_table_values(struct arena *arena, struct tree *map, const struct kept *kept)
-{
-	const struct growth g = growth_between(kept->before, kept->newest);
-	char text[GROWTH_TEXT];
-
-	growth_text(g.per_day, text);
-	if (g.known)
-		tree_set_string(arena, map, "growth", text);
-	if (g.days_left != UINT64_MAX)
+	if (for_table && g.known)
+		tree_set_string(arena, map, "growth", growth_text(g.per_day, speed));
+	if (for_table && g.days_left != UINT64_MAX)
 		tree_set_string(arena, map, "fullIn",
 				arena_printf(arena, "%llud", (unsigned long long)g.days_left));
+	return map;
 }
 
 static int print_estimates(const struct options *opts, const struct catalog *catalog,
@@ -101,12 +92,8 @@ static int print_estimates(const struct options *opts, const struct catalog *cat
 
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct kept kept = find_kept(catalog, first, i);
-		if (!kept.newest ||
-		    !clusters_selects(opts->store.cluster_name, &catalog->entries[i]))
-			continue;
-		tree_add(items, cluster_tree(arena, &kept));
-		if (!document)
-			add_table_values(arena, items->last, &kept);
+		if (kept.newest && clusters_selects(opts->store.cluster_name, &catalog->entries[i]))
+			tree_add(items, cluster_tree(arena, &kept, !document));
 	}
 	return items->first || document
 		       ? print_items("EstimateList", items, columns, &opts->print, err)

@@ -31,8 +31,9 @@ struct growth growth_between(const struct metadata *before, const struct metadat
 	return g;
 }
 
-void growth_text(int64_t per_day, char out[GROWTH_TEXT])
+char *growth_text(int64_t per_day, char out[GROWTH_TEXT])
 {
 	snprintf(out, GROWTH_TEXT, "%s%s/d", per_day < 0 ? "-" : "",
 		 SIZE_TEXT((uint64_t)llabs(per_day)));
+	return out;
 }

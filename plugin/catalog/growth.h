@@ -20,4 +20,4 @@ struct growth growth_between(const struct metadata *before, const struct metadat
 
 /* "1Mi/d", "-12Ki/d" */
 enum { GROWTH_TEXT = 24 };
-void growth_text(int64_t per_day, char out[GROWTH_TEXT]);
+char *growth_text(int64_t per_day, char out[GROWTH_TEXT]);

@@ -14,10 +14,12 @@ const char *list_state(const struct catalog_entry *entry)
 	return entry->metadata.degraded ? "degraded" : entry->drilled ? "drilled" : "ok";
 }
 
-static struct tree *entry_tree(struct arena *arena, const struct catalog_entry *entry)
+static struct tree *entry_tree(struct arena *arena, const struct catalog_entry *entry,
+			       bool for_table)
 {
 	const struct metadata *r = &entry->metadata;
 	struct tree *map = tree_map(arena), *tags = tree_list(arena);
+	char label[CLUSTERS_ID];
 
 	tree_set_string(arena, map, "name", entry->name);
 	tree_set_string(arena, map, "object", entry->object);
@@ -54,16 +56,11 @@ static struct tree *entry_tree(struct arena *arena, const struct catalog_entry *
 	tree_set_string(arena, map, "previous", r->previous);
 	tree_set_bool(arena, map, "previousFound",
 		      r->previous && !entry->previous_missing && !entry->previous_replaced);
+	if (for_table) {
+		tree_set_string(arena, map, "age", TIME_AGO(now_unix(), r->taken_at));
+		tree_set_string(arena, map, "clusterID", clusters_label(r, label));
+	}
 	return map;
-}
-
-/* What only the table shows. */
-static void add_table_values(struct arena *arena, struct tree *map, const struct metadata *r)
-{
-	char label[CLUSTERS_ID];
-
-	tree_set_string(arena, map, "age", TIME_AGO(now_unix(), r->taken_at));
-	tree_set_string(arena, map, "clusterID", clusters_label(r, label));
 }
 
 /* One line for each stretch of the WAL, at its oldest snapshot. */
@@ -107,14 +104,9 @@ int list_print(const struct catalog *catalog, const struct store_options *store,
 	struct tree *items = tree_list(arena);
 	bool document = output_is_document(print->output);
 
-	for (size_t i = 0; i < catalog->count; i++) {
-		const struct catalog_entry *entry = &catalog->entries[i];
-		if (!clusters_selects(store->cluster_name, entry))
-			continue;
-		tree_add(items, entry_tree(arena, entry));
-		if (!document && entry->state != CATALOG_UNREAD)
-			add_table_values(arena, items->last, &entry->metadata);
-	}
+	for (size_t i = 0; i < catalog->count; i++)
+		if (clusters_selects(store->cluster_name, &catalog->entries[i]))
+			tree_add(items, entry_tree(arena, &catalog->entries[i], !document));
 	if (!items->first && !document)
 		print_notice("No snapshots found in %s.  Each subdirectory is a store of its own.",
 			     store->from);

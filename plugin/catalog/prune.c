@@ -24,7 +24,7 @@ static int read_rules(const struct prune_settings *settings, struct retention_ru
 	*rules = (struct retention_rules){ .tags = settings->tags.items,
 					   .tag_count = settings->tags.count,
 					   .force = settings->force };
-	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++)
+	for (size_t i = 0; i < LENGTH(counts); i++)
 		if (counts[i].text && retention_count_parse(counts[i].text, counts[i].out, err))
 			return err_in(err, "--keep-%s", counts[i].name);
 	if (settings->within && retention_span_parse(settings->within, &rules->within, err))
@@ -112,11 +112,10 @@ static void keep_complete(const char *cluster, struct catalog *catalog)
 		const struct catalog_entry *entry = &catalog->entries[i];
 		if (!clusters_selects(cluster, entry))
 			continue;
-		if (entry->state != CATALOG_OK) {
+		if (entry->state != CATALOG_OK)
 			print_warning("%s is skipped: %s", entry->name, entry->error);
-			continue;
-		}
-		catalog->entries[kept++] = *entry;
+		else
+			catalog->entries[kept++] = *entry;
 	}
 	catalog->count = kept;
 }
@@ -255,9 +254,9 @@ static void keep_keys(const struct catalog *catalog, struct retention_verdict *v
 int prune_decide(const struct prune_settings *settings, const struct catalog *catalog,
 		 struct retention_verdict *verdicts, struct err *err)
 {
-	struct retention_entry *entries = mem_zalloc((catalog->count + 1) * sizeof(*entries));
+	scoped(arena) struct arena *arena = arena_new();
+	struct retention_entry *entries = arena_alloc(arena, catalog->count * sizeof(*entries));
 	struct retention_rules rules;
-	int failed = read_rules(settings, &rules, err);
 
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct catalog_entry *entry = &catalog->entries[i];
@@ -275,12 +274,11 @@ int prune_decide(const struct prune_settings *settings, const struct catalog *ca
 						       .group = r->set,
 						       .tags = r->tags };
 	}
-	if (!failed)
-		failed = retention_decide(&rules, entries, catalog->count, verdicts, err);
-	if (!failed)
-		keep_keys(catalog, verdicts);
-	free(entries);
-	return failed;
+	if (read_rules(settings, &rules, err) ||
+	    retention_decide(&rules, entries, catalog->count, verdicts, err))
+		return -1;
+	keep_keys(catalog, verdicts);
+	return 0;
 }
 
 /* The newest that is neither degraded nor dated in the future; else the newest degraded one. */
@@ -388,9 +386,8 @@ int prune_store(const struct prune_settings *settings, struct store *store, cons
 	struct retention_span span = { 0 };
 	const struct retention_span *keep_wal;
 
-	if (read_wal_span(settings, &span, &keep_wal, err))
-		return -1;
-	if (catalog_read(store, &catalog, err) || wal_archive_list(store, &wal, err))
+	if (read_wal_span(settings, &span, &keep_wal, err) || catalog_read(store, &catalog, err) ||
+	    wal_archive_list(store, &wal, err))
 		return -1;
 	const uint64_t *unread = unread_times(&catalog);
 	if (prune_choose(settings, &catalog, cluster, proved ? proved[0] : NULL, err))

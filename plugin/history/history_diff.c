@@ -12,11 +12,6 @@ void history_diff_release(struct history_diff *diff)
 
 /* --- etcd's own history.  It has exact revisions, and the value before each change. */
 
-struct collecting {
-	struct history_diff *diff;
-	const char *key_end;
-};
-
 static void add_version(struct history_diff *diff, const char *key, struct etcd_record record)
 {
 	record.key = key;
@@ -26,22 +21,22 @@ static void add_version(struct history_diff *diff, const char *key, struct etcd_
 
 static void add_event(void *arg, const struct etcd_event *event)
 {
-	const struct collecting *c = arg;
+	struct history_diff *diff = arg;
 
-	if (event->deleted || !text_ends(event->now.key, c->key_end))
+	if (event->deleted || !text_ends(event->now.key, diff->key_end))
 		return;
-	const char *key = arena_strdup(c->diff->arena, event->now.key);
-	add_version(c->diff, key, event->before);
-	add_version(c->diff, key, event->now);
+	const char *key = arena_strdup(diff->arena, event->now.key);
+	add_version(diff, key, event->before);
+	add_version(diff, key, event->now);
 }
 
 int history_diff_read_versions(struct history_diff *diff, struct etcd_client *etcd,
 			       const char *name, struct err *err)
 {
-	struct collecting c = { diff, arena_printf(diff->arena, "/%s", name) };
 	uint64_t oldest;
 
-	return etcd_history(etcd, add_event, &c, &oldest, err);
+	diff->key_end = arena_printf(diff->arena, "/%s", name);
+	return etcd_history(etcd, add_event, diff, &oldest, err);
 }
 
 /*

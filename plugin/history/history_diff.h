@@ -14,6 +14,7 @@ struct history_diff {
 	struct kube *api;    /* NULL: the cluster does not serve */
 	const struct api_resources *resources;
 	struct etcd_records versions; /* what etcd's own history has: before, after, before, ... */
+	const char *key_end;          /* of those versions: "/NAME" */
 };
 
 void history_diff_release(struct history_diff *diff);

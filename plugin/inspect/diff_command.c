@@ -89,17 +89,11 @@ static bool any_change(const uint64_t count[DIFF_CHANGES])
 	return count[DIFF_ADDED] || count[DIFF_REMOVED] || count[DIFF_CHANGED];
 }
 
-static void set_counts(struct arena *arena, struct tree *map, const uint64_t count[DIFF_CHANGES])
+static struct tree *set_counts(struct arena *arena, struct tree *map,
+			       const uint64_t count[DIFF_CHANGES])
 {
 	for (size_t i = 0; i < DIFF_CHANGES; i++)
 		tree_set_number(arena, map, changes[i], count[i]);
-}
-
-static struct tree *counts_tree(struct arena *arena, const uint64_t count[DIFF_CHANGES])
-{
-	struct tree *map = tree_map(arena);
-
-	set_counts(arena, map, count);
 	return map;
 }
 
@@ -126,8 +120,7 @@ static void add_place(struct arena *arena, struct tree *list, const struct diff_
 		return;
 	tree_set_string(arena, map, "resource", place->resource);
 	tree_set_string(arena, map, "namespace", place->namespace_);
-	set_counts(arena, map, count);
-	tree_add(list, map);
+	tree_add(list, set_counts(arena, map, count));
 }
 
 /* Counts by resource and namespace, for ordinary objects, self-changing ones, or both. */
@@ -173,9 +166,9 @@ static struct tree *diff_tree(struct arena *arena, const struct side *from, cons
 	tree_set_number(arena, top, "same", d->same);
 	set_counts(arena, top, d->count);
 	tree_set(arena, top, "places", places_tree(arena, d, true, false));
-	tree_set(arena, top, "byThemselves", counts_tree(arena, d->self_changing));
+	tree_set(arena, top, "byThemselves", set_counts(arena, tree_map(arena), d->self_changing));
 	tree_set(arena, top, "placesByThemselves", places_tree(arena, d, false, true));
-	tree_set(arena, top, "notCountedByPlace", counts_tree(arena, d->left_out));
+	tree_set(arena, top, "notCountedByPlace", set_counts(arena, tree_map(arena), d->left_out));
 	tree_set(arena, top, "names", names ? names_tree(arena, d) : tree_new_string(arena, NULL));
 	tree_set_number(arena, top, "notNamed", d->names_left_out);
 	return top;
@@ -184,10 +177,8 @@ static struct tree *diff_tree(struct arena *arena, const struct side *from, cons
 static void print_side(const char *name, const struct side *side)
 {
 	const struct snapshot *s = &side->snapshot;
-	char when[21] = "";
+	const char *when = s->metadata.taken_at ? TIME_TEXT(s->metadata.taken_at) : "";
 
-	if (s->metadata.taken_at)
-		time_text(s->metadata.taken_at, when);
 	print_field(name, "%s, revision %llu%s%s", s->shown,
 		    (unsigned long long)side->info.revision, *when ? ", " : "", when);
 }

@@ -30,20 +30,6 @@ static int check_tags(const struct texts *tags, struct err *err)
 	return 0;
 }
 
-static int check_all_members(const struct options *opts, struct err *err)
-{
-	if (opts->arg_count) {
-		err_set(err, ERR_USAGE,
-			"--all-members takes several snapshots, but FILE can hold only one");
-		return err_hint(err, "use --to URL: each snapshot is named after its member there");
-	}
-	if (opts->discover.member) {
-		err_set(err, ERR_USAGE, "--all-members cannot be combined with --member");
-		return err_hint(err, "remove one of the two flags");
-	}
-	return 0;
-}
-
 static int check_prune(const struct options *opts, struct err *err)
 {
 	if (!opts->save.prune) {
@@ -102,8 +88,15 @@ int save_options_check(const struct options *opts, struct err *err)
 		return err_set(err, ERR_USAGE,
 			       "save - cannot be combined with -o: only the snapshot goes to "
 			       "standard output");
-	if (opts->save.all_members && check_all_members(opts, err))
-		return -1;
+	if (opts->save.all_members && opts->arg_count) {
+		err_set(err, ERR_USAGE,
+			"--all-members takes several snapshots, but FILE can hold only one");
+		return err_hint(err, "use --to URL: each snapshot is named after its member there");
+	}
+	if (opts->save.all_members && opts->discover.member) {
+		err_set(err, ERR_USAGE, "--all-members cannot be combined with --member");
+		return err_hint(err, "remove one of the two flags");
+	}
 	if (opts->save.database &&
 	    (!opts->discover.member || opts->save.database[0] != '/' || opts->discover.direct)) {
 		err_set(err, ERR_USAGE, "--database needs an absolute path, --member, and SSH");
@@ -122,9 +115,8 @@ static void print_snapshot(const struct saved_snapshot *snapshot, enum output ou
 {
 	const struct metadata *metadata = snapshot->metadata;
 	const char *encryption = metadata->stored.encryption;
-	char size[16];
+	const char *size = SIZE_TEXT(metadata->db_size); /* the size that list and restore show */
 
-	size_text(metadata->db_size, size); /* the size that list and restore show */
 	if (!snapshot->store)
 		print_notice("%s written: revision %llu, from %s", size,
 			     (unsigned long long)metadata->revision, metadata->member);
@@ -152,9 +144,7 @@ static int print_metadata_files(const struct options *opts, const struct save_re
 			return -1;
 		if (!opts->save.all_members)
 			return print_tree(metadata, opts->print.output, err);
-		struct tree *item = tree_map(arena);
-		item->first = metadata->first;
-		tree_add(items, item);
+		tree_set_shared(arena, items, NULL, metadata);
 	}
 	tree_set_kind(arena, top, "SnapshotMetadataList");
 	tree_set(arena, top, "items", items);

@@ -17,18 +17,16 @@ struct cronjob {
 	const char *namespace, *name;
 };
 
-static const struct tree *send_object(const struct cronjob *job, const char *method,
-				      const char *path, const char *type, const struct tree *object,
-				      struct err *err)
+static int send_object(const struct cronjob *job, const char *method, const char *path,
+		       const char *type, const struct tree *object, struct err *err)
 {
 	scoped(buf) struct buf text = BUF_INIT(BODY_MAX);
 
 	if (json_write(object, true, &text, err))
-		return NULL;
-	const struct kube_request request = { .method = method,
-					      .type = type,
-					      .body = buf_str(&text) };
-	return kube_send(job->kube, job->arena, path, &request, deadline_in(REQUEST_MS), err);
+		return -1;
+	const struct kube_request request = { method, type, .body = buf_str(&text) };
+	return kube_send(job->kube, job->arena, path, &request, deadline_in(REQUEST_MS), err) ? 0
+											      : -1;
 }
 
 /* A merge patch keeps the details of the last good save when this one has failed. */
@@ -52,9 +50,7 @@ static int set_status(const struct cronjob *job, const struct save_outcome *o, c
 	return send_object(job, "PATCH",
 			   arena_printf(arena, "/api/v1/namespaces/%s/configmaps/%s",
 					job->namespace, job->name),
-			   "application/merge-patch+json", top, err)
-		       ? 0
-		       : -1;
+			   "application/merge-patch+json", top, err);
 }
 
 static int add_event(const struct cronjob *job, const struct save_outcome *o, const char *when,
@@ -94,9 +90,7 @@ static int add_event(const struct cronjob *job, const struct save_outcome *o, co
 	tree_set_number(arena, event, "count", 1);
 	return send_object(job, "POST",
 			   arena_printf(arena, "/api/v1/namespaces/%s/events", job->namespace),
-			   "application/json", event, err)
-		       ? 0
-		       : -1;
+			   "application/json", event, err);
 }
 
 int save_cronjob_check(const char *cronjob, struct err *err)
@@ -120,14 +114,13 @@ int save_cronjob_report(const struct save_outcome *o, const struct monitoring_se
 	scoped(kube) struct kube *kube = kube_new(settings->kube, err);
 	const char *slash = strchr(settings->cronjob, '/');
 	struct cronjob job = { .kube = kube, .arena = arena };
-	char when[21];
+	const char *when = TIME_TEXT(o->ended);
 
 	if (!kube)
 		return -1;
 	job.namespace =
 		arena_strndup(arena, settings->cronjob, (size_t)(slash - settings->cronjob));
 	job.name = slash + 1;
-	time_text(o->ended, when);
 	if (set_status(&job, o, when,
 		       settings->store->to ? settings->store->to : settings->store->from, err))
 		return -1;

@@ -51,7 +51,6 @@ struct node_status {
 	uint64_t quota;   /* bytes, from its status, manifest or etcd's default; 0: unknown */
 	bool lag_known;   /* the leader answers, too */
 	uint64_t lag;     /* raft entries that the leader has applied and it has not */
-	bool certificate_known;
 	int64_t certificate_days; /* until its first certificate expires; -1: it has expired */
 };
 

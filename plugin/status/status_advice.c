@@ -30,6 +30,8 @@ static void add_advice(struct status *s, const char *text)
 		s->advice[s->advice_count++] = text;
 }
 
+#define add_advicef(s, ...) add_advice(s, arena_printf((s)->arena, __VA_ARGS__))
+
 /* What the next upgrade of etcd could bring back or break: see unlisted_members.h. */
 static void advise_upgrade(struct status *s, size_t i)
 {
@@ -51,19 +53,15 @@ static void advise_space(struct status *s, size_t i)
 	const char *size = SIZE_TEXT(status->db_size);
 
 	if (member_wastes_space(status)) {
-		add_advice(s, arena_printf(s->arena,
-					   "%s: %s of %s in its database is unused: reclaim the "
-					   "space with kubectl etcd-backup defrag",
-					   node, SIZE_TEXT(status->db_size - status->db_in_use),
-					   size));
+		add_advicef(s,
+			    "%s: %s of %s in its database is unused: reclaim the "
+			    "space with kubectl etcd-backup defrag",
+			    node, SIZE_TEXT(status->db_size - status->db_in_use), size);
 	} else if (quota && status->db_size * 100 >= quota * QUOTA_PERCENT) {
-		add_advice(
-			s,
-			arena_printf(
-				s->arena,
-				"%s: its database is %s, and etcd rejects writes at %s: raise "
-				"--quota-backend-bytes, or run inspect to see what uses the space",
-				node, size, SIZE_TEXT(quota)));
+		add_advicef(s,
+			    "%s: its database is %s, and etcd rejects writes at %s: raise "
+			    "--quota-backend-bytes, or run inspect to see what uses the space",
+			    node, size, SIZE_TEXT(quota));
 	}
 }
 
@@ -75,13 +73,9 @@ static void advise_growth(struct status *s)
 	if (!b->before)
 		return;
 	const struct growth g = growth_between(&b->before->metadata, &b->newest->metadata);
-	growth_text(g.per_day, speed);
 	if (g.days_left < QUOTA_DAYS)
-		add_advice(
-			s,
-			arena_printf(s->arena,
-				     "the database grows by %s, and reaches its quota in %llu days",
-				     speed, (unsigned long long)g.days_left));
+		add_advicef(s, "the database grows by %s, and reaches its quota in %llu days",
+			    growth_text(g.per_day, speed), (unsigned long long)g.days_left);
 }
 
 /* All members compact together, but a restart resets a member's compaction timestamp. */
@@ -96,11 +90,10 @@ static void advise_compaction(struct status *s)
 	}
 	if (!last || last + COMPACTION_S > s->now)
 		return;
-	add_advice(s,
-		   arena_printf(s->arena,
-				"etcd's history has not been compacted for %s and keeps growing: "
-				"is an API server running with --etcd-compaction-interval above 0?",
-				TIME_AGO(s->now, last)));
+	add_advicef(s,
+		    "etcd's history has not been compacted for %s and keeps growing: "
+		    "is an API server running with --etcd-compaction-interval above 0?",
+		    TIME_AGO(s->now, last));
 }
 
 static void advise_disks(struct status *s)
@@ -118,18 +111,11 @@ static void advise_disks(struct status *s)
 		commit_ms = m->commit_ms > commit_ms ? m->commit_ms : commit_ms;
 	}
 	if (slow)
-		add_advice(s,
-			   arena_printf(s->arena,
-					"use a faster disk on %s: WAL syncs take %llu ms and "
-					"commits %llu ms (p99); etcd recommends at most %d and %d",
-					slow, (unsigned long long)fsync_ms,
-					(unsigned long long)commit_ms, FSYNC_MS, COMMIT_MS));
-}
-
-static void advise_refusal(struct status *s, const char *where, const struct err *why)
-{
-	add_advice(s, arena_printf(s->arena, "a restore would be refused: %s: %s%s%s", where,
-				   why->text, why->hint[0] ? "; " : "", why->hint));
+		add_advicef(s,
+			    "use a faster disk on %s: WAL syncs take %llu ms and "
+			    "commits %llu ms (p99); etcd recommends at most %d and %d",
+			    slow, (unsigned long long)fsync_ms, (unsigned long long)commit_ms,
+			    FSYNC_MS, COMMIT_MS);
 }
 
 /* Nodes are often alike: what several say is said once. */
@@ -151,7 +137,9 @@ static void advise_check(struct status *s, size_t k)
 					break;
 				}
 		if (nodes)
-			advise_refusal(s, nodes, &check->err);
+			add_advicef(s, "a restore would be refused: %s: %s%s%s", nodes,
+				    check->err.text, check->err.hint[0] ? "; " : "",
+				    check->err.hint);
 	}
 }
 
@@ -164,20 +152,19 @@ static void advise_restore(struct status *s)
 	for (size_t k = 0; k < CHECKS_MAX; k++)
 		advise_check(s, k);
 	if (ca && d->cluster.ca_fingerprint && !text_same(ca, d->cluster.ca_fingerprint))
-		add_advice(s, arena_printf(s->arena,
-					   "a restore would be refused: etcd's CA has changed "
-					   "since %s; take a new snapshot",
-					   newest->name));
+		add_advicef(s,
+			    "a restore would be refused: etcd's CA has changed "
+			    "since %s; take a new snapshot",
+			    newest->name);
 	for (size_t i = 0; i < d->cluster.count; i++)
 		if (d->hosts[i].listed_peer_url)
-			add_advice(s,
-				   arena_printf(s->arena,
-						"%s: etcd has the peer URL %s for it, so no other "
-						"member can join.  A restore fixes that, and so "
-						"does: etcdctl member update %llx --peer-urls=%s",
-						d->hosts[i].node.name, d->hosts[i].listed_peer_url,
-						(unsigned long long)d->hosts[i].status.member_id,
-						d->cluster.members[i].peer_url));
+			add_advicef(s,
+				    "%s: etcd has the peer URL %s for it, so no other "
+				    "member can join.  A restore fixes that, and so "
+				    "does: etcdctl member update %llx --peer-urls=%s",
+				    d->hosts[i].node.name, d->hosts[i].listed_peer_url,
+				    (unsigned long long)d->hosts[i].status.member_id,
+				    d->cluster.members[i].peer_url);
 	if (s->trial.dead_services[0])
 		add_advice(s, s->trial.dead_services);
 }
@@ -188,14 +175,11 @@ static void advise_span(struct status *s)
 	const struct backup_status *b = &s->backup;
 
 	if (b->out_of_reach && !b->wal)
-		add_advice(
-			s,
-			arena_printf(
-				s->arena,
-				"--at cannot restore anything after %s.  Take a snapshot now, and "
-				"keep this running, with your usual keys: kubectl etcd-backup "
-				"archive --to %s.  Or save more often, or raise etcd's --max-wals",
-				b->newest->name, b->url));
+		add_advicef(s,
+			    "--at cannot restore anything after %s.  Take a snapshot now, and "
+			    "keep this running, with your usual keys: kubectl etcd-backup "
+			    "archive --to %s.  Or save more often, or raise etcd's --max-wals",
+			    b->newest->name, b->url);
 }
 
 /* The cluster works as long as one copy of a controller leads. */
@@ -204,10 +188,8 @@ static void advise_standbys(struct status *s)
 	for (size_t i = 0; i < cluster_host_count(&s->found->cluster); i++)
 		for (size_t k = 0; k < CONTROLLERS; k++)
 			if (s->nodes[i].controller_ends[k])
-				add_advice(s, arena_printf(s->arena, "%s: %s has ended: %s",
-							   s->found->hosts[i].node.name,
-							   api_pods[k + 1],
-							   s->nodes[i].controller_ends[k]));
+				add_advicef(s, "%s: %s has ended: %s", s->found->hosts[i].node.name,
+					    api_pods[k + 1], s->nodes[i].controller_ends[k]);
 }
 
 void status_note_unchecked(struct status *s, const char *fmt, ...)

@@ -34,32 +34,24 @@ static void health_add(struct node_status *m, const char *word)
 		snprintf(m->health + len, sizeof(m->health) - len, "%s%s", len ? "," : "", word);
 }
 
-static bool cannot_start(const struct node_status *node)
-{
-	for (size_t k = 0; k < node->checked.check_count; k++)
-		if (node->checked.checks[k].of_start &&
-		    node->checked.checks[k].err.code == ERR_UNSAFE)
-			return true;
-	return false;
-}
-
 /* What the next start of etcd or the API server will meet. */
 static void evaluate_start(struct status *s, size_t i)
 {
 	const struct play_node *checked = &s->nodes[i].checked;
 	struct node_status *m = &s->nodes[i];
 	const uint64_t end = checked->certificate_end;
+	bool cannot_start = false;
 	const char *node = s->found->hosts[i].node.name;
 
 	for (size_t k = 0; k < checked->check_count; k++) {
 		const struct err *why = &checked->checks[k].err;
+		cannot_start |= checked->checks[k].of_start && why->code == ERR_UNSAFE;
 		if (checked->checks[k].of_start && why->code)
 			alarm_add(s, "%s: %s%s%s", node, why->text, why->hint[0] ? "; " : "",
 				  why->hint);
 	}
-	m->certificate_known = end != 0;
 	m->certificate_days = end > s->now ? (int64_t)((end - s->now) / DAY) : -1;
-	if (!end || cannot_start(&s->nodes[i]))
+	if (!end || cannot_start)
 		return;
 	if (m->certificate_days < 0)
 		alarm_add(s, "%s: by the local machine's clock, a certificate has expired", node);
@@ -73,20 +65,18 @@ static void evaluate_start(struct status *s, size_t i)
 static void evaluate_apiservers(struct status *s)
 {
 	const struct discovery *d = s->found;
-	size_t ready = 0, first_down = cluster_host_count(&d->cluster);
+	const bool any_ready = status_has_ready_apiserver(s);
 
-	for (size_t i = cluster_host_count(&d->cluster); i-- > 0;) {
-		ready += s->nodes[i].has_api_role && !s->nodes[i].api_err.code;
-		if (s->nodes[i].has_api_role && s->nodes[i].api_err.code)
-			first_down = i;
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
+		if (!s->nodes[i].has_api_role || !s->nodes[i].api_err.code)
+			continue;
+		alarm_add(s,
+			  any_ready ? "%s: the API server is not ready: %s"
+				    : "no API server is ready: %s: %s",
+			  d->hosts[i].node.name, s->nodes[i].api_err.text);
+		if (!any_ready)
+			break;
 	}
-	if (!ready && first_down < cluster_host_count(&d->cluster))
-		alarm_add(s, "no API server is ready: %s: %s", d->hosts[first_down].node.name,
-			  s->nodes[first_down].api_err.text);
-	for (size_t i = first_down; ready && i < cluster_host_count(&d->cluster); i++)
-		if (s->nodes[i].has_api_role && s->nodes[i].api_err.code)
-			alarm_add(s, "%s: the API server is not ready: %s", d->hosts[i].node.name,
-				  s->nodes[i].api_err.text);
 	if (s->trial.refused.code)
 		alarm_add(s, "%s; %s", s->trial.refused.text, s->trial.refused.hint);
 }

@@ -93,13 +93,12 @@ static void ask_apiserver(struct node *node, const struct discovery *d, struct n
 static void read_lock(struct node *node, struct node_status *out)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	struct err err = ERR_INIT;
 	struct run_state run;
 
 	if (run_state_read_lock(node, deadline_in(ASK_MS), &out->lock, &out->lock_err) ||
 	    !out->lock.run[0])
 		return;
-	if (run_state_read(node, out->lock.run, arena, deadline_in(ASK_MS), &run, &err)) {
+	if (run_state_read(node, out->lock.run, arena, deadline_in(ASK_MS), &run, NO_ERR)) {
 		out->run_replaces_data = true; /* nothing shows that it does not */
 		return;
 	}

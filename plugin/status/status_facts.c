@@ -178,14 +178,6 @@ static struct host_facts describe_host(const struct status *s, const struct know
 	return host;
 }
 
-static bool has_host(const struct facts *facts, const char *name, const char *address)
-{
-	for (const struct host_facts *h = facts->hosts; h < facts->hosts + facts->count; h++)
-		if (text_same(h->name, name) || (address && text_same(h->address, address)))
-			return true;
-	return false;
-}
-
 /* Adds a member whose node we have not looked at, unless it is there already. */
 static void add_absent(const struct without_settings *without, const struct member *m,
 		       const char *who_lists_it, struct arena *arena, struct facts *out)
@@ -195,8 +187,11 @@ static void add_absent(const struct without_settings *without, const struct memb
 	const char *address = arena_strdup(arena, m->address ? m->address : of_url);
 	const bool is_gone = without_has(without, m->name) || without_has(without, name);
 
-	if (!name || out->count == CLUSTER_MEMBERS_MAX || has_host(out, name, address))
+	if (!name || out->count == CLUSTER_MEMBERS_MAX)
 		return;
+	for (const struct host_facts *h = out->hosts; h < out->hosts + out->count; h++)
+		if (text_same(h->name, name) || (address && text_same(h->address, address)))
+			return;
 	out->hosts[out->count++] = (struct host_facts){
 		.name = name,
 		/* a member that never started has its URL as its name, and may have no node */

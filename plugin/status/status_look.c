@@ -280,12 +280,8 @@ static bool may_be_administrator(const struct kube_settings *settings)
 				 &review, deadline_in(ENDPOINT_MS), &err)
 		     : NULL;
 
-	for (const struct tree *at =
-		     tree_first(tree_at(self, "status", "userInfo", NULL), "groups");
-	     at; at = at->next)
-		if (text_same(tree_text(at), "kubeadm:cluster-admins"))
-			return true;
-	return err.cause == CAUSE_DENIED;
+	const struct tree *groups = tree_at(self, "status", "userInfo", "groups", NULL);
+	return tree_find(groups, NULL, "kubeadm:cluster-admins") || err.cause == CAUSE_DENIED;
 }
 
 /*

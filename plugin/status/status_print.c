@@ -6,14 +6,13 @@ static struct tree *host_tree(struct arena *arena, const struct status *s, size_
 {
 	const struct host *f = &s->found->hosts[i];
 	const struct node_status *m = &s->nodes[i];
-	const struct node_status *node = &s->nodes[i];
 	struct tree *map = tree_map(arena);
 
 	tree_set_string(arena, map, "node", s->found->hosts[i].node.name);
 	tree_set_string(arena, map, "address", s->found->hosts[i].node.address);
-	tree_set_time(arena, map, "certificateEnd", node->checked.certificate_end);
-	if (node->has_api_role)
-		tree_set_string(arena, map, "apiServer", node->api_err.code ? "down" : "ready");
+	tree_set_time(arena, map, "certificateEnd", m->checked.certificate_end);
+	if (m->has_api_role)
+		tree_set_string(arena, map, "apiServer", m->api_err.code ? "down" : "ready");
 	if (i >= s->found->cluster.count)
 		return map;
 	tree_set_string(arena, map, "name", s->found->cluster.members[i].name);
@@ -150,11 +149,8 @@ struct tree *status_document(struct arena *arena, const struct status *s)
 	tree_set(arena, top, "members", members);
 	tree_set(arena, top, "otherHosts", others);
 	tree_set(arena, top, "backup", backup_tree(arena, s));
-	if (s->cronjobs && s->cronjobs->first) {
-		struct tree *jobs = tree_list(arena);
-		jobs->first = s->cronjobs->first;
-		tree_set(arena, top, "cronjobs", jobs);
-	}
+	if (s->cronjobs && s->cronjobs->first)
+		tree_set_shared(arena, top, "cronjobs", s->cronjobs);
 	tree_set(arena, top, "alarms", alarms);
 	tree_set(arena, top, "advice", advice);
 	tree_set(arena, top, "notChecked", unchecked_tree(arena, s));
@@ -193,7 +189,7 @@ static void print_hosts(struct arena *arena, const struct status *s,
 		const struct node_status *m = &s->nodes[i];
 		struct tree *row = host_tree(arena, s, i);
 		tree_add(rows, row);
-		if (m->certificate_known)
+		if (m->checked.certificate_end)
 			tree_set_string(arena, row, "certificateDays",
 					m->certificate_days < 0
 						? "expired"
@@ -206,47 +202,40 @@ static void print_hosts(struct arena *arena, const struct status *s,
 /* Which points in time --at can restore. */
 static void print_spans(const struct backup_status *b)
 {
-	char since[21], until[21];
-
-	if (b->wal) {
-		time_text(b->wal->wal_since, since);
-		time_text(b->wal->wal_until, until);
-		print_field("WAL", "any point in time from %s to %s", since, until);
-	}
-	if (b->base) {
-		time_text(b->base->metadata.taken_at, since);
-		print_field("WAL on nodes", "any point in time from %s to now%s", since,
+	if (b->wal)
+		print_field("WAL", "any point in time from %s to %s", TIME_TEXT(b->wal->wal_since),
+			    TIME_TEXT(b->wal->wal_until));
+	if (b->base)
+		print_field("WAL on nodes", "any point in time from %s to now%s",
+			    TIME_TEXT(b->base->metadata.taken_at),
 			    b->wal ? "" : ", until etcd purges it; archive would keep it");
-	} else if (b->no_base && !b->wal) {
+	else if (b->no_base && !b->wal)
 		print_field("WAL on nodes", "%s: %s",
 			    b->out_of_reach ? "only the snapshots can be restored"
 					    : "the span is not known",
 			    b->no_base);
-	}
 }
 
 static void print_backup(const struct status *s)
 {
 	const struct backup_status *b = &s->backup;
-	char age[16];
 
 	if (b->error || !b->newest) {
 		print_field("newest snapshot", "%s, in %s", b->error ? "not known" : "none",
 			    b->url);
 		return;
 	}
-	time_ago(s->now, b->newest->metadata.taken_at, age);
 	const char *state = list_state(b->newest);
 	const bool ok = text_same(state, "ok"); /* "ok" would read as a verdict on the age */
-	print_field("newest snapshot", "%s in %s, %s old%s%s", b->newest->name, b->url, age,
-		    ok ? "" : ", ", ok ? "" : state);
+	print_field("newest snapshot", "%s in %s, %s old%s%s", b->newest->name, b->url,
+		    TIME_AGO(s->now, b->newest->metadata.taken_at), ok ? "" : ", ",
+		    ok ? "" : state);
 	print_spans(b);
-	if (!b->drilled)
-		return;
-	time_ago(s->now, b->drilled->drill.at, age);
-	print_field("last drill", "%s, %s ago, %llu member%s", b->drilled->name, age,
-		    (unsigned long long)b->drilled->drill.members,
-		    b->drilled->drill.members == 1 ? "" : "s");
+	if (b->drilled)
+		print_field("last drill", "%s, %s ago, %llu member%s", b->drilled->name,
+			    TIME_AGO(s->now, b->drilled->drill.at),
+			    (unsigned long long)b->drilled->drill.members,
+			    b->drilled->drill.members == 1 ? "" : "s");
 }
 
 static void print_rebuild(const struct backup_status *b)
@@ -264,14 +253,12 @@ static void print_cronjobs(const struct status *s)
 		const char *drill = tree_string(at, "lastDrill"),
 			   *last = drill ? drill : tree_string(at, "lastSave");
 		uint64_t when;
-		char age[16];
-		if (last && !parse_time(last, &when)) {
-			time_ago(s->now, when, age);
+		if (last && !parse_time(last, &when))
 			print_field("cronjob", "%s: %s %s, %s ago", tree_string(at, "cronjob"),
-				    drill ? "drilled" : "saved", tree_string(at, "snapshot"), age);
-		} else {
+				    drill ? "drilled" : "saved", tree_string(at, "snapshot"),
+				    TIME_AGO(s->now, when));
+		else
 			print_field("cronjob", "%s: nothing done yet", tree_string(at, "cronjob"));
-		}
 	}
 }
 

@@ -28,11 +28,7 @@ static struct tree *describe_cluster(struct arena *arena, const struct kubeconfi
 	base64_encode(c->ca.data, c->ca.len, true, &ca);
 	if (ca.len)
 		tree_set_string(arena, map, "certificate-authority-data", buf_str(&ca));
-	if (c->exec_config) {
-		struct tree *copy = arena_alloc(arena, sizeof(*copy));
-		*copy = *c->exec_config;
-		tree_set(arena, map, "config", copy);
-	}
+	tree_set_shared(arena, map, "config", c->exec_config);
 	return map;
 }
 

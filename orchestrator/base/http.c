@@ -227,7 +227,7 @@ static const char *find_system_cas(void)
 				      "/etc/ssl/ca-bundle.pem",             /* SUSE */
 				      "/etc/ssl/cert.pem" };                /* macOS */
 
-	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++)
+	for (size_t i = 0; i < LENGTH(files); i++)
 		if (files[i] && !access(files[i], R_OK))
 			return files[i];
 	return NULL;

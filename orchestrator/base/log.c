@@ -1,6 +1,8 @@
 /* The sink is set before the first thread starts, and only read after that. */
 #include "base/log.h"
 
+#include "base/mem.h"
+
 #include "base/crc32c.h"
 
 #include <stdarg.h>
@@ -42,7 +44,7 @@ void log_warning_once(const char *fmt, ...)
 	vsnprintf(line, sizeof(line), fmt, ap);
 	va_end(ap);
 	const uint32_t sum = crc32c(0, line, strlen(line)) | 1;
-	for (size_t i = 0; i < sizeof(given) / sizeof(given[0]); i++) {
+	for (size_t i = 0; i < LENGTH(given); i++) {
 		uint32_t there = 0;
 		if (atomic_compare_exchange_strong(&given[i], &there, sum))
 			break;

@@ -53,7 +53,7 @@ int cluster_ask_emptied(struct etcd_client *client, const char *prefix, uint64_t
 	scoped(buf) struct buf value = BUF_SECRET(KUBE_STORED_MAX);
 	bool exists = false;
 
-	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]) && !exists; i++) {
+	for (size_t i = 0; i < LENGTH(keys) && !exists; i++) {
 		scoped(mem) char *key = mem_printf("%s%s", prefix, keys[i]);
 		if (etcd_get_value(client, key, deadline, &value, &exists, err))
 			return -1;

@@ -23,7 +23,7 @@ static int look_at(struct database_file *file, bool needs_kubeadm, struct err *e
 	struct bolt_info info;
 	int lacks = 0;
 
-	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+	for (size_t i = 0; i < LENGTH(keys); i++)
 		any_key = arena_join_list(arena, any_key, "\n", keys[i]);
 
 	if (database_file_info(file, &info, err) ||

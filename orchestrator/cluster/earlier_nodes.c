@@ -109,7 +109,7 @@ const char *earlier_nodes_find(const struct discover_settings *settings,
 		slash ? arena_strndup(arena, file, (size_t)(slash + 1 - file)) : NULL, "."
 	};
 
-	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
+	for (size_t i = 0; i < LENGTH(places); i++) {
 		const char *source =
 			places[i] ? find_metadata(settings->store, places[i], config, arena, out)
 				  : NULL;

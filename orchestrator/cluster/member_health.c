@@ -35,7 +35,7 @@ void member_health_text(unsigned health, char out[HEALTH_WORDS])
 	size_t len = 0;
 
 	out[0] = '\0';
-	for (size_t i = 0; i < sizeof(problems) / sizeof(problems[0]) && len < HEALTH_WORDS; i++)
+	for (size_t i = 0; i < LENGTH(problems) && len < HEALTH_WORDS; i++)
 		if (health & problems[i].bit)
 			len += (size_t)snprintf(out + len, HEALTH_WORDS - len, "%s%s",
 						len ? ", " : "", problems[i].message);

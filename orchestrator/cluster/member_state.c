@@ -23,10 +23,10 @@ bool etcd_log_blames_data(const char *line)
 					       "already been bootstrapped",
 					       "freepages: " };
 
-	for (size_t i = 0; i < sizeof(of_machine) / sizeof(of_machine[0]); i++)
+	for (size_t i = 0; i < LENGTH(of_machine); i++)
 		if (strstr(line, of_machine[i]))
 			return false;
-	for (size_t i = 0; i < sizeof(of_data) / sizeof(of_data[0]); i++)
+	for (size_t i = 0; i < LENGTH(of_data); i++)
 		if (strstr(line, of_data[i]))
 			return true;
 	return false;

@@ -43,7 +43,7 @@ static int copy_key(struct trim *t, const struct bolt_entry *entry, struct err *
  */
 static int write_marks(struct trim *t, const struct bolt_slice *key, struct err *err)
 {
-	while (t->revision && t->marks < sizeof(marks) / sizeof(marks[0])) {
+	while (t->revision && t->marks < LENGTH(marks)) {
 		struct bolt_slice name = bolt_text(marks[t->marks]);
 		if (key && bolt_compare(name, *key) > 0)
 			return 0;

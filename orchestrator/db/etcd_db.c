@@ -58,7 +58,7 @@ static int visit_bucket(struct reading *r, const struct bolt_entry *bucket, stru
 	if (!bucket->is_bucket)
 		return err_set(err, ERR_CORRUPT, "found a key where only buckets are allowed");
 	r->visit_entry = NULL;
-	for (size_t i = 0; i < sizeof(buckets) / sizeof(buckets[0]); i++)
+	for (size_t i = 0; i < LENGTH(buckets); i++)
 		if (bolt_is(bucket->key, buckets[i].name))
 			r->visit_entry = buckets[i].visit_entry;
 	r->in_keys = bolt_is(bucket->key, "key");

@@ -30,7 +30,7 @@ static struct bolt_slice current_resource_name(struct bolt_slice resource)
 						{ "controllers", "replicationcontrollers" },
 						{ "ingress", "ingresses" } };
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (size_t i = 0; i < LENGTH(names); i++)
 		if (bolt_is(resource, names[i][0]))
 			return bolt_text(names[i][1]);
 	return resource;
@@ -41,7 +41,7 @@ bool object_prefix_of(struct bolt_slice key, char prefix[OBJECT_PREFIX_SIZE])
 	static const char *const firsts[] = { "/namespaces/kube-system", "/namespaces/kube-public",
 					      "/priorityclasses/system-node-critical" };
 
-	for (size_t i = 0; i < sizeof(firsts) / sizeof(firsts[0]); i++) {
+	for (size_t i = 0; i < LENGTH(firsts); i++) {
 		const size_t len = strlen(firsts[i]), before = key.len - len;
 		if (key.len < len || before >= OBJECT_PREFIX_SIZE ||
 		    memcmp(key.data + before, firsts[i], len) != 0 || memchr(key.data, 0, before))
@@ -132,7 +132,7 @@ bool object_resource_is_called(const char *word, struct bolt_slice plural, struc
 
 	if (!len || (word[len] && (group.len ? !bolt_is(group, word + len + 1) : !built_in)))
 		return false;
-	for (size_t i = 0; i < sizeof(short_names) / sizeof(short_names[0]); i++)
+	for (size_t i = 0; i < LENGTH(short_names); i++)
 		if (!strcmp(word, short_names[i][0]))
 			return bolt_is(plural, short_names[i][1]);
 	const size_t stem = len - (word[len - 1] == 'y' && plural.len == len + 2);
@@ -150,7 +150,7 @@ bool object_changes_by_itself(const struct object_name *name)
 
 	if (!name->resource.len)
 		return !name->name.len || bolt_is(name->name, "compact_rev_key");
-	for (size_t i = 0; i < sizeof(resources) / sizeof(resources[0]) && !name->group.len; i++)
+	for (size_t i = 0; i < LENGTH(resources) && !name->group.len; i++)
 		if (bolt_is(name->resource, resources[i]))
 			return true;
 	return false;

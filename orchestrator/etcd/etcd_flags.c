@@ -36,7 +36,7 @@ size_t etcd_flags(struct arena *arena, const struct member *m, const struct etcd
 	};
 	size_t count = 0;
 
-	for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++)
+	for (size_t i = 0; i < LENGTH(pairs); i++)
 		if (pairs[i].value)
 			out[count++] =
 				arena_printf(arena, "--%s=%s", pairs[i].flag, pairs[i].value);

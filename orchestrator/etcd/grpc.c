@@ -80,7 +80,7 @@ enum err_cause grpc_cause(const char *message)
 
 	for (size_t i = 0; i < 2; i++) {
 		const size_t len = strlen(starts[i]);
-		for (size_t k = 0; k < sizeof(words) / sizeof(words[0]); k++)
+		for (size_t k = 0; k < LENGTH(words); k++)
 			if (strncmp(message, starts[i], len) == 0 &&
 			    strncmp(message + len, words[k], strlen(words[k])) == 0)
 				return CAUSE_DENIED;

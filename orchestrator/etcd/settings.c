@@ -182,7 +182,7 @@ static int read_paths(const struct settings *s, struct member *m, struct err *er
 	m->data_flag = settings_get(s, "data-dir");
 	if (!m->data_flag || !*m->data_flag)
 		return err_set(err, ERR_CONFIG, "etcd has no --data-dir");
-	for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+	for (size_t i = 0; i < LENGTH(paths); i++)
 		if (settings_path(s, paths[i].flag, paths[i].path, err))
 			return err_in(err, "--%s", paths[i].flag);
 	m->peer_ca_file = settings_try_path(s, "peer-trusted-ca-file");

@@ -331,7 +331,7 @@ static int read_auth_provider(const struct tree *provider, struct kubeconfig *c,
 		return 0;
 	if (c->oidc && token)
 		return buf_adds(&c->token, token);
-	for (size_t i = 0; i < sizeof(successors) / sizeof(successors[0]); i++)
+	for (size_t i = 0; i < LENGTH(successors); i++)
 		if (text_same(name, successors[i][0]))
 			program = successors[i][1];
 	err_set(err, ERR_CONFIG, "user \"%s\" logs in with auth-provider \"%s\", which %s", c->user,

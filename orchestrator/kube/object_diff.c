@@ -35,7 +35,7 @@ static bool is_hidden(const struct diff *d, const char *field)
 	static const char *const shown[] = { "metadata.labels.", "metadata.finalizers",
 					     "metadata.ownerReferences", "type", "immutable" };
 
-	for (size_t i = 0; i < sizeof(shown) / sizeof(shown[0]); i++)
+	for (size_t i = 0; i < LENGTH(shown); i++)
 		if (strncmp(field, shown[i], strlen(shown[i])) == 0)
 			return false;
 	return d->secret || strstr(field, "last-applied-configuration");

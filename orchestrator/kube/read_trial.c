@@ -139,7 +139,7 @@ int read_trial(struct kube *kube, const struct apiserver *api, struct etcd_clien
 						    { "/apis/apps/v1", "deployments" } };
 	int failed = 0;
 
-	for (size_t i = 0; !failed && i < sizeof(resources) / sizeof(resources[0]); i++) {
+	for (size_t i = 0; !failed && i < LENGTH(resources); i++) {
 		struct sample s = { kube, etcd, arena_new(), resources[i][0],
 				    .resource = resources[i][1] };
 		s.root = arena_printf(s.arena, "%s/%s", kube_key_prefix(s.arena, api->etcd_prefix),

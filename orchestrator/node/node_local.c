@@ -2,7 +2,6 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "base/mem.h"
 #include "base/proc.h"
 #include "node/quote.h"
 #include "node/ssh/ssh.h"

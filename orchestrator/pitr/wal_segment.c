@@ -38,7 +38,7 @@ bool wal_segment_parse_name(const char *name, struct wal_segment *out)
 	const char *at = name;
 	char again[WAL_SEGMENT_NAME], *end;
 
-	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
+	for (size_t i = 0; i < LENGTH(fields); i++) {
 		*fields[i] = strtoull(at, &end, i ? 10 : 16);
 		if (!*end)
 			return false;

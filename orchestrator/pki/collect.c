@@ -156,7 +156,7 @@ static int fetch_remote(const struct reader *r, struct err *err)
 				     arena_printf(arena, "%d", PKI_PATH_KIB_MAX) };
 	const char **args =
 		arena_alloc(arena, sizeof(head) + (tree_count(r->paths) + 1) * sizeof(*args));
-	size_t count = sizeof(head) / sizeof(head[0]);
+	size_t count = LENGTH(head);
 
 	memcpy(args, head, sizeof(head));
 	for (const struct tree *at = r->paths->first; at; at = at->next)
@@ -251,7 +251,7 @@ static int read_all(struct reader *r, const struct member *member, const char **
 	r->paths = tree_list(host->arena);
 	if (add_pki_link(r, err))
 		return -1;
-	for (size_t i = 0; i < sizeof(usual) / sizeof(usual[0]); i++)
+	for (size_t i = 0; i < LENGTH(usual); i++)
 		want(r, usual[i]);
 	for (const struct tree *at = r->also ? r->also->first : NULL; at; at = at->next)
 		want(r, at->text);

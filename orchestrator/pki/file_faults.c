@@ -664,9 +664,9 @@ static void find_faults(const struct file_facts *facts, struct surveyed_host *ho
 	check_manifests(&s);
 	for (enum shared which = 0; which < SHARED; which++)
 		check_shared(&s, which);
-	for (size_t i = 0; i < sizeof(leaves) / sizeof(leaves[0]); i++)
+	for (size_t i = 0; i < LENGTH(leaves); i++)
 		check_leaf(&s, &leaves[i]);
-	for (size_t i = 0; i < sizeof(kubeconfigs) / sizeof(kubeconfigs[0]); i++)
+	for (size_t i = 0; i < LENGTH(kubeconfigs); i++)
 		check_kubeconfig(&s, kubeconfigs[i]);
 	check_encryption(&s);
 	check_other_needs(&s);

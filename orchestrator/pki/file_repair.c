@@ -241,7 +241,7 @@ static int repair_round(struct mending *m, struct err *err)
 	static const int order[] = { FILE_MANIFEST, FILE_SHARED, FILE_ENCRYPTION_KEY, FILE_LEAF,
 				     FILE_KUBECONFIG };
 
-	for (size_t k = 0; k < sizeof(order) / sizeof(order[0]) && !m->changed; k++)
+	for (size_t k = 0; k < LENGTH(order) && !m->changed; k++)
 		for (const struct file_fault *at = m->host->faults;
 		     at < m->host->faults + m->host->fault_count; at++) {
 			const bool of_key = at->kind == FILE_ENCRYPTION_KEY;

@@ -156,7 +156,7 @@ static int check_ca(struct keys *keys, const struct ca *ca, const char **bundle,
 	/* The named key may be that of an intermediate CA, so the one beside comes first. */
 	const struct tar_entry *const tried[] = { pki_host_find(host, beside),
 						  pki_host_find(host, other), key };
-	for (size_t i = 0; i < sizeof(tried) / sizeof(tried[0]); i++)
+	for (size_t i = 0; i < LENGTH(tried); i++)
 		if (tried[i] && !signature_key_owner(file->data, tried[i]->data, prints)) {
 			*owner = arena_strdup(host->arena, prints);
 			return 0;

@@ -118,7 +118,7 @@ static int read_parked(struct node *node, void *arg, struct err *err)
 	struct tree *paths = tree_list(arena);
 
 	for (size_t i = 0; i < host->fault_count && host->faults[i].kind == FILE_MANIFEST; i++)
-		for (size_t k = 0; k < sizeof(places) / sizeof(places[0]); k++)
+		for (size_t k = 0; k < LENGTH(places); k++)
 			tree_addf(arena, paths, "%s/%s.y*ml*", places[k], host->faults[i].name);
 	if (paths->first &&
 	    pki_files_read_also(node, paths, deadline_in(READ_MS), &host->files, err))

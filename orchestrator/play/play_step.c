@@ -1,7 +1,5 @@
 #include "play/play_step.h"
 
-#include "steps/paths.h"
-
 enum { AHEAD_MS = 8 * 1000 };
 
 struct call {

@@ -1,7 +1,6 @@
 #include "run/earlier_run.h"
 
 #include "cluster/premises.h"
-#include "steps/paths.h"
 
 enum { ASK_MS = 30 * 1000 };
 
@@ -191,7 +190,7 @@ int earlier_run_check(const struct discovery *discovery, const struct earlier_ru
 					  { "snapshotSHA256", record->ctx.snapshot_sha256 },
 					  { "target", record->ctx.target_run } };
 
-	for (size_t i = 0; earlier->journal.header && i < sizeof(fields) / sizeof(fields[0]); i++)
+	for (size_t i = 0; earlier->journal.header && i < LENGTH(fields); i++)
 		if (!text_same(fields[i][1], tree_string(earlier->journal.header, fields[i][0])))
 			return err_set(err, ERR_UNSAFE,
 				       "the nodes' state.json of run %s has another %s than %s",

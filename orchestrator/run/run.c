@@ -40,7 +40,7 @@ static const struct run_type types[] = {
 
 const struct run_type *run_type_find(const char *playbook)
 {
-	for (size_t i = 1; i < sizeof(types) / sizeof(types[0]); i++)
+	for (size_t i = 1; i < LENGTH(types); i++)
 		if (text_same(types[i].playbook, playbook))
 			return &types[i];
 	return &types[0];

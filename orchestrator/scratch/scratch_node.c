@@ -51,7 +51,7 @@ struct args {
 
 static void add_args(struct args *args, const char *const more[])
 {
-	for (; *more && args->count + 1 < sizeof(args->list) / sizeof(args->list[0]); more++)
+	for (; *more && args->count + 1 < LENGTH(args->list); more++)
 		args->list[args->count++] = *more;
 }
 

@@ -112,7 +112,7 @@ static void take_line(const char *topic, const struct line *l, uint64_t now,
 	};
 	uint64_t time;
 
-	for (size_t i = 0; i < sizeof(topics) / sizeof(topics[0]); i++)
+	for (size_t i = 0; i < LENGTH(topics); i++)
 		if (text_same(topic, topics[i].topic) && !out->faults[topics[i].layer].problem)
 			out->faults[topics[i].layer] = topics[i].judge(l);
 	if (text_same(topic, "clock") && !parse_uint(l->subject, INT64_MAX, &time)) {

@@ -41,7 +41,7 @@ static const struct {
 	{ "authorization-config", PLAIN },
 };
 
-enum { FILE_FLAGS = sizeof(file_flags) / sizeof(file_flags[0]) };
+enum { FILE_FLAGS = LENGTH(file_flags) };
 
 struct start {
 	const struct service *service;
@@ -252,7 +252,7 @@ static int check_addresses(const struct start *s, struct err *err)
 	scoped(buf) struct buf list = BUF_INIT(ADDRESSES_MAX);
 	int unknown = 0;
 
-	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++)
+	for (size_t i = 0; i < LENGTH(flags); i++)
 		for (const char *at = settings_get(&s->settings, flags[i]); at;
 		     at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL) {
 			scoped(mem) char *host = strstr(at, "://") ? url_host(at) : mem_strdup(at);

@@ -1,5 +1,7 @@
 #include "snapshot/encode.h"
 
+#include "base/mem.h"
+
 #include "base/text.h"
 #include "snapshot/age/age_encrypt.h"
 #include "snapshot/thread_stage.h"
@@ -18,7 +20,7 @@ int compress_parse(const char *text, struct compress_choice *out, struct err *er
 {
 	size_t len = strcspn(text, ":");
 
-	for (size_t i = 0; i < sizeof(compressions) / sizeof(compressions[0]); i++) {
+	for (size_t i = 0; i < LENGTH(compressions); i++) {
 		uint64_t level = 0;
 		if (strlen(compressions[i].name) != len ||
 		    strncmp(compressions[i].name, text, len) != 0)

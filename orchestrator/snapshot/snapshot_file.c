@@ -30,7 +30,7 @@ static int report_if_archive(int fd, const char *path, struct err *err)
 	char head[512] = "";
 	ssize_t len = pread(fd, head, sizeof(head), 0);
 
-	for (size_t i = 0; len > 0 && i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+	for (size_t i = 0; len > 0 && i < LENGTH(kinds); i++) {
 		if (memcmp(head + kinds[i].at, kinds[i].magic, strlen(kinds[i].magic)) != 0)
 			continue;
 		err_set(err, ERR_CONFIG, "%s is %s", path, kinds[i].name);

@@ -262,7 +262,7 @@ int run_state_probe(struct node *node, const char *run, uint64_t deadline, struc
 		{ service_path(run, MARK_STARTED "etcd"), PHASE_ETCD_STARTED },
 		{ service_path(run, MARK_STARTED "kube-apiserver"), PHASE_API_STARTED },
 	};
-	enum { SIGNS = sizeof(signs) / sizeof(signs[0]) };
+	enum { SIGNS = LENGTH(signs) };
 	const char *paths[SIGNS];
 	bool there[SIGNS];
 

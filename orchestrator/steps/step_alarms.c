@@ -3,7 +3,6 @@
  * under NOSPACE nobody can write.  build-member has made room for it.
  */
 #include "base/log.h"
-#include "base/mem.h"
 #include "etcd/etcd_alarm.h"
 #include "steps/step.h"
 

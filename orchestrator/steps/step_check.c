@@ -226,7 +226,7 @@ static const struct check_kind {
 	{ "join", step_check_join, ROLE_ETCD, check_joins },
 	{ "peers", step_check_join, ROLE_ETCD, join_check_peers },
 };
-enum { CHECKS = sizeof(checks) / sizeof(checks[0]), OF_BLANK = 12, OF_START = 2, OF_JOIN = 2 };
+enum { CHECKS = LENGTH(checks), OF_BLANK = 12, OF_START = 2, OF_JOIN = 2 };
 enum { OF_REPAIR = 4 };
 _Static_assert(CHECKS - OF_BLANK - OF_REPAIR <= CHECKS_MAX &&
 		       OF_BLANK + OF_START + OF_JOIN <= CHECKS_MAX,

@@ -32,7 +32,7 @@ static int write_server_files(struct node *node, const struct play_ctx *ctx, uin
 
 	if (node_run(node, argv("install", "-d", "-m", "0700", directory), deadline, NULL, err))
 		return -1;
-	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+	for (size_t i = 0; i < LENGTH(files); i++) {
 		scoped(mem) char *path = mem_printf("%s/%s", directory, files[i].name);
 		if (node_write(node, files[i].data, files[i].len, path, 0600, deadline, err))
 			return -1;

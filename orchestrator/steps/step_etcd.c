@@ -3,7 +3,6 @@
  * all members as voters, a leader, the snapshot's hash, and no new alarm.
  */
 #include "base/log.h"
-#include "base/mem.h"
 #include "etcd/cluster_check.h"
 #include "etcd/etcd_alarm.h"
 #include "etcd/etcd_records.h"

@@ -4,7 +4,6 @@
 #include "base/log.h"
 #include "etcd/etcd_alarm.h"
 #include "etcd/membership.h"
-#include "steps/paths.h"
 #include "steps/run_state.h"
 
 #include <stdlib.h>

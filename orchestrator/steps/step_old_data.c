@@ -9,7 +9,6 @@
 #include "steps/step.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /*
  * The directories that clean removes; rollback uses only the first two.  Without a separate WAL

@@ -58,7 +58,7 @@ int blank_check_unused(struct node *node, const struct play_ctx *ctx, uint64_t d
 	struct tree *list = tree_list(arena);
 	scoped(mem) char *sign = NULL;
 
-	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++)
+	for (size_t i = 0; i < LENGTH(places); i++)
 		if (places[i])
 			tree_add(list, tree_new_string(arena, places[i]));
 	if (ask_script(node, script_in_use, list, deadline, &sign, err))

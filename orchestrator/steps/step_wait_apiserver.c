@@ -1,6 +1,5 @@
 /* step_wait_apiserver: waits for an API server's /readyz, which needs an etcd with a leader. */
 #include "base/log.h"
-#include "base/mem.h"
 #include "kube/kube_api.h"
 #include "service/probe.h"
 #include "steps/step.h"

@@ -14,7 +14,7 @@ const char *data_directory_find(struct arena *arena, const char *path)
 
 	if (stat(path, &st) || !S_ISDIR(st.st_mode))
 		return NULL;
-	for (size_t i = 0; i < sizeof(below) / sizeof(below[0]); i++) {
+	for (size_t i = 0; i < LENGTH(below); i++) {
 		const char *member = arena_printf(arena, "%s%s", path, below[i]);
 		/* Only root may look into it.  Opening the database will say so. */
 		if (!stat(arena_printf(arena, "%s/snap/db", member), &st) || errno == EACCES)

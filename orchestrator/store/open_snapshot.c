@@ -2,7 +2,6 @@
 
 #include "base/suggest.h"
 #include "snapshot/decode.h"
-#include "snapshot/drill_report.h"
 #include "snapshot/hash_stage.h"
 #include "snapshot/meter_stage.h"
 #include "store/catalog.h"

@@ -344,7 +344,7 @@ static int check_rules(const struct retention_rules *rules, struct err *err)
 			       rules->weekly, rules->monthly, rules->yearly };
 	bool any = is_span_given(&rules->within) || rules->tag_count > 0;
 
-	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
+	for (size_t i = 0; i < LENGTH(counts); i++) {
 		if (counts[i] < RETENTION_ALL)
 			return err_set(err, ERR_USAGE, "invalid number of snapshots to keep: %d",
 				       counts[i]);

@@ -2,7 +2,6 @@
 #include "wal/wal_write.h"
 
 #include "base/crc32c.h"
-#include "base/mem.h"
 #include "db/bolt_meta.h"
 #include "etcd/proto.h"
 #include "wal/record.h"

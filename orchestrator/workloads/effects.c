@@ -338,7 +338,7 @@ struct effects effects_find(const struct objects *all, struct arena *arena)
 	};
 	struct search s = { all, arena, .uses.value_size = sizeof(struct use) };
 
-	for (size_t p = 0; p < sizeof(passes) / sizeof(passes[0]); p++)
+	for (size_t p = 0; p < LENGTH(passes); p++)
 		for (size_t i = 0; i < all->count; i++)
 			if (!passes[p].resources ||
 			    text_among(all->list[i]->resource, passes[p].resources))

@@ -7,7 +7,6 @@
 #include "node/scripts.h"
 #include "pki/collect.h"
 #include "steps/paths.h"
-#include "steps/run_state.h"
 
 enum { READ_MS = 30 * 1000 };
 

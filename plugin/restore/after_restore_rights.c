@@ -3,7 +3,6 @@
  * make (kubernetes/kubernetes cmd/kubeadm/app/phases: kubeconfig, bootstraptoken/node).  A restore
  * may take the bindings away, and the certificates stay.
  */
-#include "etcd/etcd_names.h"
 #include "plugin/cli/output.h"
 #include "plugin/restore/after_restore.h"
 #include "plugin/restore/plan.h"

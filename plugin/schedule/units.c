@@ -77,7 +77,7 @@ const struct tree *units_make(struct arena *arena, const struct schedule *s)
 			arena_printf(arena, "%s%s\n", recipients, s->save->encrypt_to.items[i]);
 	if (*recipients)
 		tree_set_string(arena, units, "/etc/etcd-backup/recipients", recipients);
-	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++)
+	for (size_t i = 0; i < LENGTH(files); i++)
 		if (s->ships_wal || !files[i].is_for_wal)
 			tree_set_string(arena, units, files[i].path,
 					fill(arena, files[i].text, settings));

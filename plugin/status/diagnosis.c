@@ -1045,7 +1045,7 @@ void diagnose(const struct facts *facts, struct arena *arena, struct diagnosis *
 	/* a member has a leader only while a quorum follows that one, whether we reach it or not */
 	out->has_quorum = count_in(&r, STATE(SERVES)) > 0;
 	out->nodes = list_in(&r, ~0u, true);
-	for (size_t i = 0; i < sizeof(all_rules) / sizeof(all_rules[0]); i++)
+	for (size_t i = 0; i < LENGTH(all_rules); i++)
 		if (all_rules[i](&r))
 			return;
 }

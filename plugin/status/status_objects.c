@@ -30,7 +30,7 @@ static const struct vital_object {
 	{ "/deployments/kube-system/coredns", "deployment/coredns", "kube-system", NEED_OPTIONAL,
 	  "/configmaps/kube-system/coredns" },
 };
-enum { VITAL = sizeof(vital) / sizeof(vital[0]) };
+enum { VITAL = LENGTH(vital) };
 
 struct search {
 	const struct status *status;

@@ -6,7 +6,6 @@
 
 #include "base/json.h"
 #include "plugin/cli/progress.h"
-#include "plugin/restore/plan.h"
 #include "plugin/run/find_run.h"
 #include "service/probe.h"
 

@@ -150,10 +150,10 @@ static void read_option(struct arena *arena, const char *key, const char *value,
 		{ "proxyusefdpass", "yes", &out->proxy_use_fdpass },
 	};
 
-	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+	for (size_t i = 0; i < LENGTH(texts); i++)
 		if (strcmp(key, texts[i].key) == 0)
 			*texts[i].value = value;
-	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++)
+	for (size_t i = 0; i < LENGTH(flags); i++)
 		if (strcmp(key, flags[i].key) == 0)
 			*flags[i].value = strcmp(value, flags[i].true_value) == 0;
 	out->certificates |= strcmp(key, "certificatefile") == 0;
@@ -286,7 +286,7 @@ static const char *ssh_command(const char *program, const struct ssh_settings *s
 	scoped(buf) struct buf out = BUF_INIT(COMMAND_MAX);
 
 	buf_adds(&out, program);
-	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++)
+	for (size_t i = 0; i < LENGTH(flags); i++)
 		if (flags[i].value) {
 			buf_addf(&out, " %s", flags[i].flag);
 			quote_word(flags[i].value, &out);
@@ -436,7 +436,7 @@ static int print_options(const struct ssh_settings *settings, const char *host, 
 	size_t n = 3;
 	int status;
 
-	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++)
+	for (size_t i = 0; i < LENGTH(flags); i++)
 		if (flags[i][1]) {
 			argv[n++] = flags[i][0];
 			argv[n++] = flags[i][1];

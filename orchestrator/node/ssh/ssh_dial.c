@@ -41,7 +41,7 @@ static void set_keepalive(int fd)
 			{ IPPROTO_TCP, TCP_KEEPINTVL, 15 },
 			{ IPPROTO_TCP, TCP_KEEPCNT, 4 } };
 
-	for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++)
+	for (size_t i = 0; i < LENGTH(options); i++)
 		setsockopt(fd, options[i].level, options[i].option, &options[i].value, sizeof(int));
 }
 

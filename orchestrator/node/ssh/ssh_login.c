@@ -3,7 +3,6 @@
  * has, and with key files without a passphrase.
  */
 #include "base/log.h"
-#include "base/mem.h"
 #include "base/text.h"
 #include "node/ssh/ssh_public_key.h"
 #include "node/ssh/ssh_session.h"

@@ -2,7 +2,6 @@
  * ssh_onward: a channel that carries a TCP connection from the host to another address.  sshd opens
  * it (direct-tcpip).  If forwarding is disabled, as hardening guides advise, bash on the host does.
  */
-#include "base/mem.h"
 #include "node/quote.h"
 #include "node/ssh/ssh_channel.h"
 

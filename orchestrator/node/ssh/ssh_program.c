@@ -34,7 +34,7 @@ static int explain_exit(const struct ssh *ssh, const struct ssh_target *target, 
 	err_set(err, ERR_SSH, "the ssh program could not log in");
 	ssh_add_proxy_error(ssh, err);
 	const char *why = strstr(err->text, connecting);
-	for (size_t i = 0; why && i < sizeof(silence) / sizeof(silence[0]); i++)
+	for (size_t i = 0; why && i < LENGTH(silence); i++)
 		if (strstr(why, silence[i]))
 			err->code = ERR_TIMEOUT;
 	if (why)

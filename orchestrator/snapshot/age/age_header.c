@@ -5,7 +5,6 @@
 #include "base/digest.h"
 #include "base/mem.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 enum { LINE = 64, LINE_BYTES = 48 };

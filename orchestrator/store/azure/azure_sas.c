@@ -27,7 +27,7 @@ static uint64_t read_expiry(struct arena *arena, const char *text)
 				      arena_printf(arena, "%sT00:00:00Z", text) };
 	uint64_t at;
 
-	for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++)
+	for (size_t i = 0; i < LENGTH(forms); i++)
 		if (!s3_time_iso(forms[i], &at))
 			return at;
 	return 0;

@@ -57,7 +57,7 @@ static int read_profiles(struct env_reader *r)
 {
 	const char *const names[] = { r->flags->profile, aws_variable("AWS_DEFAULT_PROFILE"),
 				      aws_variable("AWS_PROFILE") };
-	const char *name = first_given(names, sizeof(names) / sizeof(names[0]));
+	const char *name = first_given(names, LENGTH(names));
 
 	r->name = arena_strdup(r->env->arena, name ? name : "default");
 	if (read_profile(r, "AWS_SHARED_CREDENTIALS_FILE", "credentials", false, &r->credentials) ||
@@ -205,7 +205,7 @@ static int read_endpoint(struct env_reader *r)
 	const char *endpoint = r->flags->endpoint;
 
 	if (!endpoint && !aws_ignores_endpoints())
-		endpoint = first_given(configured, sizeof(configured) / sizeof(configured[0]));
+		endpoint = first_given(configured, LENGTH(configured));
 	return endpoint ? set_endpoint(r, endpoint) : 0;
 }
 
@@ -216,7 +216,7 @@ static int read_region(struct env_reader *r)
 	const char *const regions[] = { r->flags->region, aws_variable("AWS_REGION"),
 					aws_variable("AWS_DEFAULT_REGION"), r->config.region,
 					r->credentials.region };
-	const char *region = first_given(regions, sizeof(regions) / sizeof(regions[0]));
+	const char *region = first_given(regions, LENGTH(regions));
 
 	if (!region && r->env->endpoint)
 		region = "us-east-1"; /* servers other than AWS accept it */
@@ -237,7 +237,7 @@ static int read_ca(struct env_reader *r)
 	scoped(buf) struct buf text = BUF_INIT(AWS_FILE_MAX);
 	const char *const paths[] = { r->flags->ca_file, aws_variable("AWS_CA_BUNDLE"),
 				      r->config.ca_file };
-	const char *path = first_given(paths, sizeof(paths) / sizeof(paths[0]));
+	const char *path = first_given(paths, LENGTH(paths));
 
 	if (!path) {
 		r->env->ca = arena_strdup(r->env->arena, r->flags->ca);
@@ -259,7 +259,7 @@ static int check_keys(struct env_reader *r)
 	const struct aws_keys *keys = &r->env->keys;
 	const char *const texts[] = { keys->id, keys->secret, keys->token };
 
-	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+	for (size_t i = 0; i < LENGTH(texts); i++) {
 		for (const char *at = texts[i]; at && *at; at++) {
 			if (*at <= ' ' || *at > '~')
 				return err_set(r->err, ERR_CONFIG,

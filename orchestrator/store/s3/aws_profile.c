@@ -146,7 +146,7 @@ static void set_profile_key(const struct tree *pair, struct aws_profile *out)
 
 	const char *value = tree_text(pair);
 
-	for (size_t i = 0; value && *value && i < sizeof(keys) / sizeof(keys[0]); i++)
+	for (size_t i = 0; value && *value && i < LENGTH(keys); i++)
 		if (strcasecmp(keys[i].key, pair->key) == 0)
 			*keys[i].to = value;
 }

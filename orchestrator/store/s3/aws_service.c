@@ -182,7 +182,7 @@ static bool is_safe_url(const char *url)
 		return false;
 	if (text_is_loopback(url))
 		return true;
-	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
+	for (size_t i = 0; i < LENGTH(known); i++) {
 		size_t len = strlen(known[i]);
 		if (strncmp(url, known[i], len) == 0 && strchr(":/", url[len])) /* or the end */
 			return true;

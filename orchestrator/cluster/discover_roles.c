@@ -149,9 +149,8 @@ static int read_unit(struct node *node, void *arg, struct err *err)
 		MANIFESTS "/etcd.yaml does not exist, and no systemd unit runs its etcd");
 	if (found->has_api || found->lacks_api)
 		return err_because(err, CAUSE_NO_DATA_DIR);
-	err_hint(err,
-		 "if it is a new machine, and all control planes are gone: kubectl etcd-backup "
-		 "help rebuild; if some are left, name only those");
+	err_hint(err, "if it is a new machine, and all control planes are gone: kubectl "
+		      "etcd-backup help rebuild; if some are left, name only those");
 	return err_because(err, CAUSE_BLANK);
 }
 

@@ -72,20 +72,19 @@ int etcd_versions_check_storage(struct discovery *d, const char *version, struct
 				"%s runs etcd %s, which cannot read a database of storage version "
 				"%s",
 				m->name, m->version, version);
-			return err_hint(
-				err,
-				"upgrade etcd here to %.*s first; or, on a cluster that still runs "
-				"%.*s: etcdctl downgrade enable %.*s, take a new snapshot a "
-				"minute later, etcdctl downgrade cancel",
-				len, version, len, version, (int)text_minor_len(m->version),
-				m->version);
+			return err_hint(err,
+					"upgrade etcd here to %.*s first; or, on a cluster that "
+					"still runs %.*s: etcdctl downgrade enable %.*s, take a "
+					"new snapshot a minute later, etcdctl downgrade cancel",
+					len, version, len, version, (int)text_minor_len(m->version),
+					m->version);
 		}
 		/* etcd 3.5 ignores the storage version, but keeps it, and 3.6 would reject it. */
 		if (needed > FIRST_WITH_STORAGE_VERSION)
 			discover_warn(
 				d,
-				"the snapshot is from etcd %.*s: etcd %s serves it, but can "
-				"later be upgraded only to %.*s, not to a version between them",
+				"the snapshot is from etcd %.*s: etcd %s serves it, but can later "
+				"be upgraded only to %.*s, not to a version between them",
 				len, version, m->version, len, version);
 	}
 	return 0;

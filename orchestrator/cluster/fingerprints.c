@@ -117,12 +117,11 @@ static void warn_changed(struct discovery *d, const char *nodes, size_t file, co
 			 const char *now)
 {
 	if (strcmp(now, "none") == 0)
-		discover_warn(
-			d,
-			"%s: there is no encryption provider configuration, but there was one "
-			"when the snapshot was taken: Secrets, and whatever else was encrypted "
-			"with it, will be unreadable",
-			nodes);
+		discover_warn(d,
+			      "%s: there is no encryption provider configuration, but there was "
+			      "one when the snapshot was taken: Secrets, and whatever else was "
+			      "encrypted with it, will be unreadable",
+			      nodes);
 	else if (strcmp(before, "none") == 0)
 		discover_warn(d,
 			      "%s: there is an encryption provider configuration, but there was "

@@ -25,8 +25,7 @@ void member_health_text(unsigned health, char out[HEALTH_WORDS])
 	} problems[] = {
 		{ HEALTH_CORRUPT, "has a CORRUPT alarm" },
 		{ HEALTH_DOWN,
-		  "does not answer: this is its database file, which may lack the last "
-		  "writes" },
+		  "does not answer: this is its database file, which may lack the last writes" },
 		{ HEALTH_LEARNER, "is a learner" },
 		{ HEALTH_NO_LEADER, "has no leader" },
 		{ HEALTH_NO_READ, "cannot serve a linearizable read" },

@@ -212,9 +212,8 @@ int cluster_check_not_split(const struct discovery *d, struct err *err)
 			err_set(err, ERR_UNSAFE,
 				"%s and %s are members of two clusters, and both have data",
 				d->hosts[i].node.name, d->hosts[k].node.name);
-			return err_hint(err,
-					"kubectl etcd-backup status shows the revision of each; "
-					"name only the nodes of one of them in --nodes");
+			return err_hint(err, "kubectl etcd-backup status shows the revision of "
+					     "each; name only the nodes of one of them in --nodes");
 		}
 	return 0;
 }

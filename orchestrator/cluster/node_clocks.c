@@ -48,10 +48,9 @@ struct clock_offsets node_clocks_ask(const struct discovery *d)
 		behind = !agrees && -o->least > behind ? -o->least : behind;
 		ahead = (agrees ? 0 : o->most) > ahead ? (agrees ? 0 : o->most) : ahead;
 		if (o->most < 0)
-			log_warning(
-				"the clock of %s is %lld s behind this machine's, so that much is "
-				"added to the times in the WAL",
-				d->hosts[i].node.name, (long long)-o->least);
+			log_warning("the clock of %s is %lld s behind this machine's, so that much "
+				    "is added to the times in the WAL",
+				    d->hosts[i].node.name, (long long)-o->least);
 		else if (o->least > 0)
 			log_warning("the clock of %s is %lld s ahead of this machine's, and so may "
 				    "be the times in the WAL",

@@ -116,17 +116,15 @@ static int refuse_all(const struct discovery *d, const char *name, bool degraded
 	err_set(err, ERR_UNSAFE, "no healthy member to take a snapshot from: %s",
 		buf_str(&reasons));
 	if (one_is_there)
-		return err_hint(err,
-				"kubectl etcd-backup discover shows the health of each member; "
-				"save --allow-degraded takes a snapshot anyway, and notes the "
-				"problem in its metadata");
+		return err_hint(err, "kubectl etcd-backup discover shows the health of each "
+				     "member; save --allow-degraded takes a snapshot anyway, and "
+				     "notes the problem in its metadata");
 	if (!cluster_is_emptied(d))
 		return err_hint(err,
 				"kubectl etcd-backup discover shows the health of each member");
 	err->lasts = true;
-	return err_hint(err,
-			"restore a snapshot: kubectl etcd-backup help disaster.  If the cluster is "
-			"meant to be like this: save --allow-empty");
+	return err_hint(err, "restore a snapshot: kubectl etcd-backup help disaster.  If the "
+			     "cluster is meant to be like this: save --allow-empty");
 }
 
 int pick_member(const struct discovery *d, const char *name, bool degraded, size_t *chosen,

@@ -38,10 +38,9 @@ int signer_check(const struct snapshot_settings *settings, const struct snapshot
 	if (lies)
 		return err_hint(err,
 				"name another snapshot, and find out who can write to the store");
-	return err_hint(
-		err,
-		"check --context and --nodes, or name another snapshot.  If these hosts "
-		"replace lost ones, reset them and see: kubectl etcd-backup help rebuild.  "
-		"Whoever can write to the store can make such a one: use --ignore-check signature "
-		"only if you know that this CA was yours");
+	return err_hint(err,
+			"check --context and --nodes, or name another snapshot.  If these hosts "
+			"replace lost ones, reset them and see: kubectl etcd-backup help rebuild.  "
+			"Whoever can write to the store can make such a one: use --ignore-check "
+			"signature only if you know that this CA was yours");
 }

@@ -58,15 +58,14 @@ const char *unlisted_version_advice(struct arena *arena, const char *etcd_versio
 	long patch_3_7 = patch_number(etcd_version, "3.7");
 
 	if (patch_3_5 >= 0 && patch_3_5 < FIXED_3_5)
-		return arena_printf(
-			arena,
-			"etcd %s: upgrade to 3.5.%d or later before 3.6, which may bring "
-			"back members that were removed",
-			etcd_version, FIXED_3_5);
+		return arena_printf(arena,
+				    "etcd %s: upgrade to 3.5.%d or later before 3.6, which may "
+				    "bring back members that were removed",
+				    etcd_version, FIXED_3_5);
 	if (!serves && patch_3_7 >= 0 && patch_3_7 < FIXED_3_7)
 		return arena_printf(arena,
-				    "etcd %s: if it fails to start on a WAL written by etcd "
-				    "3.5, upgrade to 3.7.%d or later",
+				    "etcd %s: if it fails to start on a WAL written by etcd 3.5, "
+				    "upgrade to 3.7.%d or later",
 				    etcd_version, FIXED_3_7);
 	return NULL;
 }

@@ -304,8 +304,7 @@ static int read_password(const struct tree *map, struct kubeconfig *c, struct er
 		return 0;
 	if (c->token.len)
 		return err_set(err, ERR_CONFIG,
-			       "user \"%s\" has a token and a password: only one "
-			       "is allowed",
+			       "user \"%s\" has a token and a password: only one is allowed",
 			       c->user);
 	buf_addf(&both, "%s:%s", name, password ? password : "");
 	base64_encode(both.data, both.len, true, &c->password);
@@ -357,9 +356,7 @@ static int read_user(const struct files *files, const struct kube_settings *sett
 		return -1;
 	if (c->cert.len && !c->key.len)
 		return err_set(err, ERR_CONFIG,
-			       "user \"%s\" has a client certificate without its "
-			       "key",
-			       c->user);
+			       "user \"%s\" has a client certificate without its key", c->user);
 	if (read_token(file, map, c, err) || read_password(map, c, err))
 		return -1;
 	if (is_set(map, "auth-provider") &&

@@ -79,12 +79,11 @@ static int check_store_reach(const struct pitr *p, const char *point, struct err
 		err_set(err, ERR_STORE,
 			"--at %s is out of reach of the store alone: %s.  It reaches %s",
 			p->settings->at, m->lacks, point);
-		return err_hint(
-			err, "%s",
-			p->base->shortfall == SHORTFALL_UNREADABLE
-				? "fix that error, and try again"
-				: "check that `archive` runs, and take a new snapshot; without "
-				  "an archive, drill without --at");
+		return err_hint(err, "%s",
+				p->base->shortfall == SHORTFALL_UNREADABLE
+					? "fix that error, and try again"
+					: "check that `archive` runs, and take a new snapshot; "
+					  "without an archive, drill without --at");
 	}
 	if (p->target.kind != TARGET_LAST || m->found.time_ms + max_age_ms >= now_unix() * 1000)
 		return 0;
@@ -114,9 +113,8 @@ int pitr_check_reach(const struct pitr *p, struct err *err)
 			"--at %s needs more than could be read: %s.  Without that, the last point "
 			"is %s",
 			p->settings->at, m->lacks, point);
-		return err_hint(err,
-				"the data may all be there: fix that error, and try again.  Only "
-				"if it can never be read, add --allow-incomplete");
+		return err_hint(err, "the data may all be there: fix that error, and try again.  "
+				     "Only if it can never be read, add --allow-incomplete");
 	}
 	err_set(err, ERR_UNSAFE, "--at %s is out of reach: %s.  The last committed point is %s",
 		p->settings->at, m->lacks, point);

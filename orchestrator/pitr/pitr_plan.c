@@ -521,12 +521,11 @@ static int check_newest(const struct pitr *p, struct base *base, struct err *err
 	    m->found.revision >= newest->metadata.revision ||
 	    m->found.time_ms / 1000 >= newest->metadata.taken_at)
 		return 0;
-	set_shortfall(
-		base, SHORTFALL_LOST,
-		arena_printf(base->snapshot.arena,
-			     "snapshot %s is of another timeline than the nodes' data, and may "
-			     "be later; if so, name it",
-			     newest->name));
+	set_shortfall(base, SHORTFALL_LOST,
+		      arena_printf(base->snapshot.arena,
+				   "snapshot %s is of another timeline than the nodes' data, and "
+				   "may be later; if so, name it",
+				   newest->name));
 	if (!m->found.time_ms)
 		return 0;
 	err_set(err, ERR_UNSAFE,

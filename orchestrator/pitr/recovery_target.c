@@ -109,9 +109,8 @@ int recovery_target_parse(const char *text, uint64_t now_ms, struct recovery_tar
 		*out = (struct recovery_target){ TARGET_TIME, (uint64_t)when * 1000 };
 	} else {
 		err_set(err, ERR_USAGE, "\"%.100s\" is not a point in time", text);
-		return err_hint(err,
-				"write 14:02:10 (local time), 2026-08-21T14:02:10Z, 10m (ago), a "
-				"revision, or last");
+		return err_hint(err, "write 14:02:10 (local time), 2026-08-21T14:02:10Z, 10m "
+				     "(ago), a revision, or last");
 	}
 	return 0;
 }

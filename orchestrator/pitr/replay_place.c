@@ -168,10 +168,9 @@ static int open_local(struct replay *r, struct err *err)
 	}
 	if (err->cause != CAUSE_MISSING)
 		return -1;
-	return err_hint(err,
-			"the WAL is replayed on the local machine: put etcd and etcdutl of the "
-			"cluster's version into the PATH, from etcd's releases; `inspect "
-			"SNAPSHOT` names the version.  Or name a snapshot, without --at");
+	return err_hint(err, "the WAL is replayed on the local machine: put etcd and etcdutl of "
+			     "the cluster's version into the PATH, from etcd's releases; `inspect "
+			     "SNAPSHOT` names the version.  Or name a snapshot, without --at");
 }
 
 int replay_place_open(struct replay *r, const struct discovery *d, struct err *err)

@@ -127,8 +127,7 @@ static int check_version_is_known(const struct mending *m, struct err *err)
 				"no manifest tells its version, and other nodes have %s and %s",
 				seen, version);
 			return err_hint(err, "copy kube-scheduler.yaml to it from a node of the "
-					     "version that it had, "
-					     "and run this again");
+					     "version that it had, and run this again");
 		}
 		seen = seen ? seen : version;
 	}
@@ -476,10 +475,9 @@ static int check_renewal(const struct mending *m, struct err *err)
 		err_set(err, ERR_UNSAFE, "%s is not on the node, so the CA is external", ca_key);
 	else
 		return 0;
-	return err_hint(
-		err, "an external CA must sign the requests of: kubeadm certs generate-csr.  For "
-		     "a CA that has expired, see \"Manual Rotation of CA Certificates\" in the "
-		     "documentation of Kubernetes");
+	return err_hint(err, "an external CA must sign the requests of: kubeadm certs "
+			     "generate-csr.  For a CA that has expired, see \"Manual Rotation of "
+			     "CA Certificates\" in the documentation of Kubernetes");
 }
 
 int file_repair_renew(struct file_facts *facts, struct host_repair repairs[], struct err *err)

@@ -20,9 +20,8 @@ static const char *const pods[] = { "etcd", "kube-apiserver" };
 static int refuse_manifest(const char *path, const char *pod, const char *how, struct err *err)
 {
 	err_set(err, ERR_UNSAFE,
-		"%s %s %s: kubelet reads every file there, and only %s.yaml would "
-		"be stopped",
-		path, how, pod, pod);
+		"%s %s %s: kubelet reads every file there, and only %s.yaml would be stopped", path,
+		how, pod, pod);
 	return err_hint(err,
 			"keep only %s.yaml, and move copies out of " MANIFESTS
 			"; an etcd that is not the cluster's needs another container name",

@@ -233,9 +233,8 @@ int probe_space(struct node *node, const char *directory, uint64_t need, uint64_
 		err_set(err, ERR_REMOTE, "%s has %llu MiB free, but %llu MiB are needed", path,
 			(unsigned long long)(*avail >> 20), (unsigned long long)(need >> 20));
 		err_because(err, CAUSE_NO_SPACE);
-		return err_hint(err,
-				"free up space on that file system; kubectl etcd-backup runs clean "
-				"removes the old data of earlier runs");
+		return err_hint(err, "free up space on that file system; kubectl etcd-backup runs "
+				     "clean removes the old data of earlier runs");
 	}
 	return 0;
 }

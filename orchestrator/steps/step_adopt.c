@@ -394,9 +394,8 @@ int step_check_endpoint(struct node *node, const struct play_ctx *ctx, uint64_t 
 	} else {
 		err_set(&self->error, ERR_ALARM, "%s", err->text);
 		if (!blame_pod(node, ctx, &self->error))
-			err_hint(&self->error,
-				 "point it to them now: the pods of workers that do not "
-				 "report are evicted after five minutes");
+			err_hint(&self->error, "point it to them now: the pods of workers that do "
+					       "not report are evicted after five minutes");
 	}
 	*err = ERR_INIT;
 	return 0;

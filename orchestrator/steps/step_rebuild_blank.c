@@ -161,9 +161,8 @@ static int check_pod(struct node *node, const struct play_ctx *ctx, const struct
 			"the static pod %s cannot start: its image %s is not there, and cannot be "
 			"pulled",
 			name, image);
-		return err_hint(err,
-				"pull or import the image on that host.  If the cluster can do "
-				"without that pod for now: --ignore-check pods");
+		return err_hint(err, "pull or import the image on that host.  If the cluster can "
+				     "do without that pod for now: --ignore-check pods");
 	}
 	for (const struct tree *at = tree_first(pod, "interfaces"); at; at = at->next) {
 		scoped(mem) char *path = mem_printf("/sys/class/net/%s", at->text);
@@ -176,15 +175,13 @@ static int check_pod(struct node *node, const struct play_ctx *ctx, const struct
 			"the static pod %s cannot start: the host has no network interface %s",
 			name, at->text);
 		if (ctx->join)
-			return err_hint(
-				err,
-				"`ip link` lists the host's own.  Add --ignore-check pods, and "
-				"correct the manifest in " MANIFESTS " as soon as it is there");
-		return err_hint(
-			err,
-			"`ip link` lists the host's own.  Correct the manifest in a copy of the "
-			"files, and pass that as --pki DIR.  Or add --ignore-check pods, and "
-			"correct it in " MANIFESTS " as soon as it is there");
+			return err_hint(err, "`ip link` lists the host's own.  Add --ignore-check "
+					     "pods, and correct the manifest in " MANIFESTS
+					     " as soon as it is there");
+		return err_hint(err,
+				"`ip link` lists the host's own.  Correct the manifest in a copy "
+				"of the files, and pass that as --pki DIR.  Or add --ignore-check "
+				"pods, and correct it in " MANIFESTS " as soon as it is there");
 	}
 	return 0;
 }
@@ -247,7 +244,6 @@ int blank_check_old_are_gone(struct node *node, const struct play_ctx *ctx, uint
 	if (!place)
 		return 0;
 	err_set(err, ERR_UNSAFE, "an old control plane still answers, at %s", place);
-	return err_hint(err,
-			"if it works, do not rebuild: kubectl etcd-backup help disaster.  Else "
-			"switch it off.  If something else answers there: --assume-down");
+	return err_hint(err, "if it works, do not rebuild: kubectl etcd-backup help disaster.  "
+			     "Else switch it off.  If something else answers there: --assume-down");
 }

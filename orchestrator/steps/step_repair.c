@@ -408,10 +408,9 @@ static int decide_on_etcd(struct node *node, const struct play_ctx *ctx, const s
 		return -1;
 	if (!*spared)
 		return 0;
-	log_warning(
-		"%s: etcd is not restarted: it serves with the new files, and the other members "
-		"have no quorum without it",
-		node->name);
+	log_warning("%s: etcd is not restarted: it serves with the new files, and the other "
+		    "members have no quorum without it",
+		    node->name);
 	return run_state_mark(node, ctx, MARK_ETCD_SPARED, deadline, err);
 }
 

@@ -148,11 +148,10 @@ static int check_unread(const struct catalog *catalog, const struct catalog_entr
 			"latest: the metadata of %.100s cannot be read, and it may be the newest: "
 			"%s",
 			entry->name, entry->error);
-		return err_hint(
-			err,
-			"check the permissions of %.100s.json in %.100s, or name a snapshot: the "
-			"newest that can be read is %.100s",
-			entry->name, url, latest->name);
+		return err_hint(err,
+				"check the permissions of %.100s.json in %.100s, or name a "
+				"snapshot: the newest that can be read is %.100s",
+				entry->name, url, latest->name);
 	}
 	return 0;
 }
@@ -197,10 +196,9 @@ const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, 
 			warn_skipped(&catalog->entries[i], catalog->entries[at].name);
 	const struct catalog_entry *rival = find_rival(catalog, &catalog->entries[at]);
 	if (rival)
-		log_warning(
-			"latest is %s, but it is signed under another etcd CA than %s: the CA was "
-			"replaced, or one of them is forged",
-			catalog->entries[at].name, rival->name);
+		log_warning("latest is %s, but it is signed under another etcd CA than %s: the CA "
+			    "was replaced, or one of them is forged",
+			    catalog->entries[at].name, rival->name);
 	return &catalog->entries[at];
 }
 

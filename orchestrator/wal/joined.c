@@ -559,10 +559,9 @@ static int refuse(const struct wal_joined *wal, enum verdict best, bool any_with
 			       "nothing proves that the WAL belongs to the snapshot, which has no "
 			       "metadata");
 	if (best == FOREIGN || (wal->count && !any_with_id))
-		return err_set(
-			err, ERR_UNSAFE,
-			"the WAL does not belong to the snapshot: it is of another cluster, or "
-			"a restore lies between them");
+		return err_set(err, ERR_UNSAFE,
+			       "the WAL does not belong to the snapshot: it is of another cluster, "
+			       "or a restore lies between them");
 	err_set(err, ERR_UNSAFE, "no WAL has the snapshot's last entry, %llu%s%s",
 		(unsigned long long)index, *error ? "; " : "", error);
 	return err_because(err, CAUSE_MISSING);

@@ -261,12 +261,11 @@ static int try_members(const struct attempt *fresh, struct err *err)
 			needs[i] = (struct need){ *err, attempt.overlap,
 						  attempt.has_chain && !attempt.overlap };
 		else if (d->no_ssh && !member_runs(&d->hosts[i]))
-			err_hint(
-				err,
-				"the etcd of %s is down, and --direct reads no other member's WAL: "
-				"repair it, or move this process (delete its pod) to another "
-				"control plane",
-				d->hosts[i].node.name);
+			err_hint(err,
+				 "the etcd of %s is down, and --direct reads no other member's "
+				 "WAL: repair it, or move this process (delete its pod) to another "
+				 "control plane",
+				 d->hosts[i].node.name);
 	}
 	return begin_chain(fresh, needs, err);
 }

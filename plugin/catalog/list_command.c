@@ -38,12 +38,11 @@ static int check_catalog(const struct catalog *catalog, const struct options *op
 			bad += check_snapshot(&catalog->entries[i]);
 	for (size_t i = 0; i < catalog->stray_count; i++) {
 		const struct store_object *stray = &catalog->strays[i];
-		print_warning(
-			"%s (%llu bytes, %s old) is not referenced by any metadata: left by a "
-			"save or prune that was killed, or by one that is running now; it is "
-			"never removed automatically",
-			stray->name, (unsigned long long)stray->size,
-			TIME_AGO(now_unix(), stray->at));
+		print_warning("%s (%llu bytes, %s old) is not referenced by any metadata: left by "
+			      "a save or prune that was killed, or by one that is running now; it "
+			      "is never removed automatically",
+			      stray->name, (unsigned long long)stray->size,
+			      TIME_AGO(now_unix(), stray->at));
 	}
 	return bad ? err_set(err, ERR_CORRUPT, "%zu of %zu snapshots failed the check", bad,
 			     catalog->count)

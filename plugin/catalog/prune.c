@@ -96,10 +96,9 @@ static int choose_cluster(const struct prune_settings *settings, struct catalog 
 			entries[catalog->count++] = entries[i];
 			continue;
 		}
-		print_warning(
-			"%s is skipped: its cluster is unknown (the metadata has no UID, and a "
-			"different cluster name or etcd id)",
-			entries[i].name);
+		print_warning("%s is skipped: its cluster is unknown (the metadata has no UID, and "
+			      "a different cluster name or etcd id)",
+			      entries[i].name);
 	}
 	return 0;
 }

@@ -130,10 +130,9 @@ static int check_existing(const char *path, const struct tree *profile,
 
 	if (!why) {
 		if (!tree_same(tree_get(kit, "cluster-ca"), tree_get(profile, "cluster-ca")))
-			log_warning(
-				"the cluster's CA has changed since %s was written: write a new "
-				"kit with --kit NEW-FILE",
-				path);
+			log_warning("the cluster's CA has changed since %s was written: write a "
+				    "new kit with --kit NEW-FILE",
+				    path);
 		return 0;
 	}
 	err_set(err, ERR_UNSAFE, "%s exists, and is never overwritten: %s", path, why);

@@ -57,8 +57,7 @@ static int open_scratch(struct drill *d, struct temp_dir *directory, struct scra
 	if (scratch_local_open(&settings, "drill", directory, s, err))
 		return err_hint(err, err->cause == CAUSE_MISSING
 					     ? "pass etcd and etcdutl of the cluster's version "
-					       "with --etcd FILE and "
-					       "--etcdutl FILE"
+					       "with --etcd FILE and --etcdutl FILE"
 					     : "choose a writable directory with --scratch DIR");
 	s->node = &d->discovery.hosts[0].node;
 	if (scratch_version(s, SCRATCH_ETCD, "--version", deadline_in(VERSION_MS), etcd, err) ||

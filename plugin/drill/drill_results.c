@@ -41,8 +41,7 @@ static void add_etcd_proofs(const struct plan *plan, const struct progress *prog
 			written = plan->nodes[i].drill.written;
 	if (progress_ended_well(progress, "read-drill", false))
 		proof_addf(a, report, "write",
-			   "through every member, up to revision %llu, read back "
-			   "from every other",
+			   "through every member, up to revision %llu, read back from every other",
 			   (unsigned long long)written);
 }
 

@@ -302,11 +302,9 @@ static int check_lost_key(struct node *node, void *arg, struct err *err)
 		"the data needs the encryption key %s, which the API server may still have, but "
 		"would lack after a restart",
 		repair->lost_key);
-	return err_hint(
-		err,
-		"do not restart it.  Export what is encrypted (kubectl get secrets -A -o yaml), "
-		"and put that key back into the encryption configuration.  If it is lost, "
-		"see docs/files.md");
+	return err_hint(err, "do not restart it.  Export what is encrypted (kubectl get secrets -A "
+			     "-o yaml), and put that key back into the encryption configuration.  "
+			     "If it is lost, see docs/files.md");
 }
 
 static int finish_hosts(const struct files_settings *settings, struct files *f, struct err *err)

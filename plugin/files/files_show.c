@@ -57,9 +57,8 @@ static void show_host(const struct files *f, size_t index, bool wide)
 				"the data needs the encryption key %s, and this node will lack it",
 				repair->lost_key);
 	if (repair->gets_flag)
-		print_plan_line("note",
-				"put the flag and its volume into the ConfigMap kubeadm-config, "
-				"or kubeadm will drop them again");
+		print_plan_line("note", "put the flag and its volume into the ConfigMap "
+					"kubeadm-config, or kubeadm will drop them again");
 }
 
 void files_show(const struct files_settings *settings, const struct files *f, bool wide)

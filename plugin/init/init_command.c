@@ -165,9 +165,8 @@ static int plan_key(struct init *init, struct err *err)
 			files->items[0],
 			init->store.is_encrypted ? "this cluster's snapshots in the store"
 						 : init->kit);
-		return err_hint(err,
-				"name the old key or its recovery kit with --identity FILE; to "
-				"change the key on purpose, make FILE with keygen");
+		return err_hint(err, "name the old key or its recovery kit with --identity FILE; "
+				     "to change the key on purpose, make FILE with keygen");
 	}
 	if (crypto_ready(err))
 		return -1;
@@ -475,10 +474,9 @@ static void show_plan(struct operation_ctx *c)
 					 ? "none"
 					 : "restore from the store alone, beside the live etcd");
 	if (newest && metadata_has_other_recipients(&newest->metadata, init->recipients))
-		print_warning(
-			"%s is encrypted for other recipients than the new snapshots will be: "
-			"keep its key",
-			newest->name);
+		print_warning("%s is encrypted for other recipients than the new snapshots will "
+			      "be: keep its key",
+			      newest->name);
 }
 
 /* --- the steps */
@@ -571,11 +569,10 @@ static void tell_of_kit(const struct init *init)
 		print_notice(
 			"\nKeep the recovery kit safe: without it the backups cannot be read.");
 	else if (!file_is_missing(init->kit))
-		print_notice(
-			"\nThe recovery kit %s has the secret key.  WITHOUT IT THE BACKUPS CANNOT "
-			"BE READ.  Move it to a safe place outside this cluster and this "
-			"machine, and keep the store's credentials with it.",
-			init->kit);
+		print_notice("\nThe recovery kit %s has the secret key.  WITHOUT IT THE BACKUPS "
+			     "CANNOT BE READ.  Move it to a safe place outside this cluster and "
+			     "this machine, and keep the store's credentials with it.",
+			     init->kit);
 }
 
 static int finish(const struct init *init, struct err *err)
@@ -591,12 +588,11 @@ static int finish(const struct init *init, struct err *err)
 			"the store has a snapshot, but no more follow until these units run");
 	}
 	if (init->way == WAY_PRINTED) {
-		print_notice(
-			"\nNothing is scheduled until you apply these manifests.  The jobs take "
-			"the store's credentials from a Secret:\n"
-			"  kubectl create secret generic -n %s %s --from-env-file=FILE\n"
-			"Then run init without -o, to see them work.",
-			s->namespace, s->secret);
+		print_notice("\nNothing is scheduled until you apply these manifests.  The jobs "
+			     "take the store's credentials from a Secret:\n"
+			     "  kubectl create secret generic -n %s %s --from-env-file=FILE\n"
+			     "Then run init without -o, to see them work.",
+			     s->namespace, s->secret);
 		return manifest_print(o->print.output, init->arena, &init->manifest,
 				      init->jobs.objects, err);
 	}

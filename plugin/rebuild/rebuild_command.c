@@ -13,10 +13,9 @@ static int check_flags(const struct options *opts, struct err *err)
 	if (!opts->discover.nodes)
 		return err_set(err, ERR_USAGE, "rebuild needs --nodes NAME=ADDRESS,...");
 	if (opts->rebuild.is_rehearsal && opts->rebuild.workers)
-		return err_set(
-			err, ERR_USAGE,
-			"--rehearsal cannot be combined with --workers: they would leave the "
-			"real cluster");
+		return err_set(err, ERR_USAGE,
+			       "--rehearsal cannot be combined with --workers: they would leave "
+			       "the real cluster");
 	if (kubeconfig && !file_is_missing(kubeconfig))
 		return err_set(err, ERR_USAGE, "--admin-kubeconfig: %s exists already", kubeconfig);
 	return 0;

@@ -47,10 +47,9 @@ static const char *unknown_key(const struct tree *tree)
 	const char *key = NULL;
 
 	if (tree->key &&
-	    !text_among(tree->key,
-			" apiVersion kind preferences current-context name contexts context "
-			"clusters cluster server certificate-authority-data users user "
-			"client-certificate-data client-key-data "))
+	    !text_among(tree->key, " apiVersion kind preferences current-context name contexts "
+				   "context clusters cluster server certificate-authority-data "
+				   "users user client-certificate-data client-key-data "))
 		return tree->key;
 	for (const struct tree *at = tree->first; at && !key; at = at->next)
 		key = unknown_key(at);

@@ -141,9 +141,8 @@ static int read_cluster(struct rebuild *r, const struct plan *plan, struct err *
 	if (!tree_string(parse_or_null(r->arena, r->kubeadm_config), "apiVersion")) {
 		err_set(err, ERR_CONFIG, "%s has no ConfigMap kubeadm-config that can be read",
 			plan->snapshot.shown);
-		return err_hint(err,
-				"rebuild needs a cluster that kubeadm has made; see \"By hand\" "
-				"in docs/rebuild.md");
+		return err_hint(err, "rebuild needs a cluster that kubeadm has made; see \"By "
+				     "hand\" in docs/rebuild.md");
 	}
 	find_old_hosts(r, plan_metadata(plan), &data.info.members);
 	if (!r->old_count)

@@ -67,9 +67,8 @@ static int check_ca(struct rebuild *r, const struct known_cluster *known, const 
 		"%s is not of the kubeconfig's cluster \"%s\": its CA is %.16s..., but the "
 		"kubeconfig has %.16s...",
 		r->archive.shown, kube->config.cluster, r->archive.cluster_ca, wanted);
-	return err_hint(err,
-			"check --context and --from.  If no kubeconfig of that cluster is left: "
-			"--kubeconfig /dev/null");
+	return err_hint(err, "check --context and --from.  If no kubeconfig of that cluster is "
+			     "left: --kubeconfig /dev/null");
 }
 
 int rebuild_check_ca(const struct rebuild_settings *settings, struct rebuild *r, struct err *err)
@@ -170,11 +169,10 @@ static void warn_of_workers(const struct rebuild *r, const struct plan *plan, st
 	for (size_t i = 0; i < d->cluster.count; i++)
 		if (!text_same(d->hosts[i].node.name, r->replaces[i]->name) &&
 		    name_set_has(&plan->after.carried.nodes, d->hosts[i].node.name))
-			discover_warn(
-				d,
-				"%s is the name of a worker in the snapshot: the new control plane "
-				"takes that Node over",
-				d->hosts[i].node.name);
+			discover_warn(d,
+				      "%s is the name of a worker in the snapshot: the new control "
+				      "plane takes that Node over",
+				      d->hosts[i].node.name);
 }
 
 int rebuild_plan(const struct rebuild_settings *settings, struct rebuild *r, struct plan *plan,
@@ -291,11 +289,10 @@ static void show_server(const struct rebuild *r, const struct discovery *d, bool
 	if (!now)
 		print_plan_line("endpoint", "%s points to the new hosts already", r->server);
 	else
-		print_plan_line(
-			"endpoint",
-			"%s must lead to %s%s%s.  See to it first: the pods of workers that "
-			"do not report are evicted after five minutes",
-			r->server, all, *now ? "; " : "", now);
+		print_plan_line("endpoint",
+				"%s must lead to %s%s%s.  See to it first: the pods of workers "
+				"that do not report are evicted after five minutes",
+				r->server, all, *now ? "; " : "", now);
 }
 
 static void show_backups(const struct rebuild *r)
@@ -306,10 +303,9 @@ static void show_backups(const struct rebuild *r)
 				"deleted in it",
 				tree_count(r->backup_jobs));
 	else if (r->backup_jobs->first)
-		print_plan_line(
-			"backups",
-			"the jobs of schedule come back, write to their store and prune it.  "
-			"If this is only a copy, stop and add --rehearsal");
+		print_plan_line("backups",
+				"the jobs of schedule come back, write to their store and prune "
+				"it.  If this is only a copy, stop and add --rehearsal");
 }
 
 void rebuild_show(const struct rebuild *r, const struct plan *plan, struct discovery *d, bool asked,

@@ -78,12 +78,11 @@ static int refuse_parted(const struct replace *r, struct err *err)
 	err_set(err, ERR_UNSAFE,
 		"%s has committed entries that the cluster lacks, as after --force-new-cluster: %s",
 		node, replace_describe_histories(r));
-	return err_hint(
-		err,
-		"to keep the cluster's data, add --ignore-check history.  To keep that of %s%s: "
-		"kubectl etcd-backup save old.db --member %s --allow-degraded, and then: "
-		"kubectl etcd-backup restore old.db --ignore-check unlisted-members",
-		node, r->others.named_nodes ? " (add your --nodes to both)" : "", node);
+	return err_hint(err,
+			"to keep the cluster's data, add --ignore-check history.  To keep that of "
+			"%s%s: kubectl etcd-backup save old.db --member %s --allow-degraded, and "
+			"then: kubectl etcd-backup restore old.db --ignore-check unlisted-members",
+			node, r->others.named_nodes ? " (add your --nodes to both)" : "", node);
 }
 
 int replace_check_history(const struct replace_settings *settings, struct replace *r,

@@ -103,9 +103,8 @@ static int refuse_unread(const char *node, const struct host *found, struct err 
 	if (err->code == ERR_HOSTKEY || discover_is_unreachable(err))
 		return err_hint(
 			err,
-			"if it is only switched off, switch it on.  If the machine is gone, "
-			"or was installed again: kubectl etcd-backup repair node %s --with "
-			"NAME=ADDRESS",
+			"if it is only switched off, switch it on.  If the machine is gone, or was "
+			"installed again: kubectl etcd-backup repair node %s --with NAME=ADDRESS",
 			node);
 	return -1;
 }
@@ -449,12 +448,11 @@ void replace_show(const struct replace *r)
 				r->history == HISTORY_PARTED ? "" : "it is not known whether ",
 				r->facts.node, replace_describe_histories(r));
 	if (differs)
-		print_plan_line(
-			"WARNING",
-			"%s has the data of another etcd cluster, %llx.  That is right after "
-			"restore --without.  But if an old snapshot was restored on the others "
-			"by mistake, this is the newer data",
-			r->facts.node, (unsigned long long)r->data_cluster);
+		print_plan_line("WARNING",
+				"%s has the data of another etcd cluster, %llx.  That is right "
+				"after restore --without.  But if an old snapshot was restored on "
+				"the others by mistake, this is the newer data",
+				r->facts.node, (unsigned long long)r->data_cluster);
 	for (const struct host *h = r->others.hosts; h < r->others.hosts + r->others.cluster.count;
 	     h++)
 		if (h->hash_fault)

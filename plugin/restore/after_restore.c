@@ -24,10 +24,9 @@ int after_restore_check(const struct plan_settings *settings, const struct plan 
 	    !settings->keep_alarms)
 		return 0;
 	if (settings->ignores_alarms && settings->keep_alarms)
-		return err_set(
-			err, ERR_USAGE,
-			"--ignore-check alarms cannot be used with --keep-alarms: etcd would "
-			"refuse all reads");
+		return err_set(err, ERR_USAGE,
+			       "--ignore-check alarms cannot be used with --keep-alarms: etcd "
+			       "would refuse all reads");
 	if (settings->ignores_alarms)
 		return 0;
 	if (!settings->refuses_corrupt) { /* it changes no cluster */
@@ -203,9 +202,8 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 		print_plan_line("revisions", "bumped by %llu so that controllers notice the change",
 				(unsigned long long)plan->ctx.bump_revision);
 	if (!plan->ctx.bump_revision && discovery->fleet)
-		print_plan_line("revisions",
-				"NOT bumped: controllers may not notice the change until "
-				"they are restarted");
+		print_plan_line("revisions", "NOT bumped: controllers may not notice the change "
+					     "until they are restarted");
 	if (!after->read)
 		return;
 	going_back_show(plan, wide);
@@ -229,8 +227,7 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 	after_restore_joined_show(plan);
 	if (after->new_nodes.count)
 		print_plan_line("kubelets",
-				"to be restarted on %zu nodes that joined after the "
-				"snapshot: %s",
+				"to be restarted on %zu nodes that joined after the snapshot: %s",
 				after->new_nodes.count,
 				name_set_text(&after->new_nodes, SHOWN, discovery->arena));
 	after_restore_rights_show(after);

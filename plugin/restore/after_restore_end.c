@@ -259,7 +259,6 @@ void after_restore_end(const struct plan_settings *settings, struct plan *plan,
 	after_restore_rights_end(after);
 	if (after->returning_nodes.count)
 		print_notice("Deleted nodes have reappeared.  If their machines are gone, remove "
-			     "them with kubectl delete node: "
-			     "%s",
+			     "them with kubectl delete node: %s",
 			     name_set_text(&after->returning_nodes, SHOWN, plan->arena));
 }

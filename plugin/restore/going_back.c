@@ -225,10 +225,9 @@ void going_back_show(const struct plan *plan, bool wide)
 				"what this does to pods, volumes, nodes and access: %s",
 				back->why_not);
 	if (plan->ctx.keeps_running)
-		print_plan_line(
-			"kept",
-			"the present records of Nodes, Pods, ReplicaSets, endpoints, Leases, "
-			"Jobs and volumes; the controllers roll out the rest");
+		print_plan_line("kept",
+				"the present records of Nodes, Pods, ReplicaSets, endpoints, "
+				"Leases, Jobs and volumes; the controllers roll out the rest");
 	for (enum effect effect = 0; effect < EFFECTS; effect++)
 		if (back->effects.lists[effect])
 			print_plan_line(effect_types[effect].label, "%s",

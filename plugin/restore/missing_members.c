@@ -15,9 +15,8 @@ enum { KNOCK_MS = 3 * 1000, LOGIN_MS = 10 * 1000 };
 	"and drill --local can do without it"
 
 /* The risk of --assume-down. */
-static const char if_it_runs[] =
-	"its etcd cannot join the new members, but its API server shows old "
-	"data to whoever reaches it";
+static const char if_it_runs[] = "its etcd cannot join the new members, but its API server shows "
+				 "old data to whoever reaches it";
 
 struct missing {
 	const char *name, *host; /* host: of its peer URL */
@@ -127,9 +126,8 @@ static int find_missing(const struct without_settings *without, struct discovery
 			"no member sent the member list: cannot tell whether a member is missing");
 	/* only a warning: else no run could ever be finished there */
 	if (refused)
-		discover_warn(discovery,
-			      "etcd's auth refuses the list of members to their own certificates: "
-			      "cannot tell whether a member is missing");
+		discover_warn(discovery, "etcd's auth refuses the list of members to their own "
+					 "certificates: cannot tell whether a member is missing");
 	return 0;
 }
 
@@ -151,12 +149,11 @@ static int check_no_answer(struct node *node, void *arg, struct err *err)
 		}
 		node_tunnel_close(node);
 		err_set(err, ERR_UNSAFE,
-			"%s still answers on port %u of %s: what runs there would keep "
-			"serving the old data",
+			"%s still answers on port %u of %s: what runs there would keep serving the "
+			"old data",
 			missing->name, missing->ports[i], missing->host);
-		return err_hint(err,
-				"add its node to --nodes; or stop kubelet, etcd and the API server "
-				"there first");
+		return err_hint(err, "add its node to --nodes; or stop kubelet, etcd and the API "
+				     "server there first");
 	}
 	return 0;
 }

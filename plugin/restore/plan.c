@@ -112,9 +112,8 @@ int plan_open_kept(const struct plan_settings *settings, struct plan *plan,
 	    plan_open_made(settings, plan, err))
 		return err->code != ERR_CORRUPT
 			       ? -1
-			       : err_hint(err,
-					  "restore to a point before that run instead: kubectl "
-					  "etcd-backup restore --at TIME");
+			       : err_hint(err, "restore to a point before that run instead: "
+					       "kubectl etcd-backup restore --at TIME");
 	return 0;
 }
 
@@ -434,9 +433,8 @@ int plan_from_api(const struct discover_settings *settings, struct plan *plan,
 		if (discovery->api_answered)
 			err_hint(err, "only the hosts know such an etcd: use --dry-run=server");
 		else if (!err->hint[0])
-			err_hint(err,
-				 "--dry-run=client asks only the API: give it a --kubeconfig that "
-				 "works, or use --dry-run=server, which needs only SSH");
+			err_hint(err, "--dry-run=client asks only the API: give it a --kubeconfig "
+				      "that works, or use --dry-run=server, which needs only SSH");
 		return -1;
 	}
 	plan->ctx.cluster = &discovery->cluster;

@@ -60,8 +60,7 @@ int plan_check_objects(const struct plan_settings *settings, const struct side_e
 	else
 		err_set(err, ERR_UNSAFE, "this snapshot is from another cluster: its nodes are %s",
 			name_set_text(&snapshot->nodes, 5, arena));
-	return err_hint(
-		err,
-		"if these hosts replace lost ones, reset them and see: kubectl "
-		"etcd-backup help rebuild.  If the old keys are lost, too: --ignore-check origin");
+	return err_hint(err,
+			"if these hosts replace lost ones, reset them and see: kubectl etcd-backup "
+			"help rebuild.  If the old keys are lost, too: --ignore-check origin");
 }

@@ -51,19 +51,17 @@ void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 			plan->ctx.keeps_running ? ", except for the records that are kept" : "");
 	else if (now > before)
 		print_plan_line("now",
-				"revision %llu: %llu change%s since the %s will be lost "
-				"(leases and events included), and all later ones",
+				"revision %llu: %llu change%s since the %s will be lost (leases "
+				"and events included), and all later ones",
 				now, (unsigned long long)plan->lost_changes,
 				plan->lost_changes == 1 ? "" : "s", since);
 	else if (plan->snapshot.recovery)
 		print_plan_line("now", "revision %llu: no member has more", now);
 	else
-		print_plan_line(
-			"now", "revision %llu%s", now,
-			now == before
-				? ": nothing was written since the snapshot"
-				: ", lower than the snapshot's: etcd has lost its data, or older "
-				  "data was put back");
+		print_plan_line("now", "revision %llu%s", now,
+				now == before ? ": nothing was written since the snapshot"
+					      : ", lower than the snapshot's: etcd has lost its "
+						"data, or older data was put back");
 	if (plan->wal_goes_on)
 		print_plan_line("keep more",
 				"later changes are still there.  To keep them, add --at last");
@@ -242,12 +240,11 @@ const char *plan_next(const struct plan *plan, enum play_outcome outcome, bool c
 		   *rejoin = rejoin_steps(&plan->left_out, &plan->ctx, plan->arena);
 
 	if (plan->type.always_undone)
-		return outcome == PLAY_NEEDS_YOU
-			       ? arena_printf(plan->arena,
-					      "To remove what is left: kubectl etcd-backup resume "
-					      "%s --undo",
-					      run)
-			       : NULL;
+		return outcome == PLAY_NEEDS_YOU ? arena_printf(plan->arena,
+								"To remove what is left: kubectl "
+								"etcd-backup resume %s --undo",
+								run)
+						 : NULL;
 	if (outcome == PLAY_NEEDS_YOU)
 		return arena_printf(plan->arena, "To continue: %s", plan_resume_command(plan));
 	if (outcome != PLAY_UNTOUCHED && plan->ctx.quorum_lost)

@@ -47,9 +47,8 @@ const char *rejoin_steps(const struct left_out *left_out, const struct play_ctx 
 	if (cluster_is_external(ctx->cluster))
 		return arena_printf(
 			arena,
-			"Add %s%s%s again with the tool that has installed the cluster.  "
-			"First disable etcd there and empty its data dir: the old data must "
-			"not serve.",
+			"Add %s%s%s again with the tool that has installed the cluster.  First "
+			"disable etcd there and empty its data dir: the old data must not serve.",
 			first, rest ? ", " : "", rest ? rest : "");
 	return arena_printf(
 		arena,

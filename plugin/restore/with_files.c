@@ -114,9 +114,8 @@ int with_files_use(const struct snapshot_settings *settings, const struct snapsh
 	if (plan->ctx.repair)
 		return 0;
 	if (pki_archive_open(settings, base, NULL, &archive, err))
-		return err_hint(err,
-				"put the old manifests in place yourself, and drop --with-files: "
-				"kubeadm keeps them in /etc/kubernetes/tmp");
+		return err_hint(err, "put the old manifests in place yourself, and drop "
+				     "--with-files: kubeadm keeps them in /etc/kubernetes/tmp");
 	/* they name what runs as root, and only the cluster itself has had the key of its CA */
 	const char *ca = pki_fingerprints_cluster_ca(d);
 	if (!ca || !archive.cluster_ca || !strstr(ca, archive.cluster_ca)) {

@@ -198,14 +198,13 @@ static int remove_leftovers(struct operation_ctx *c, const struct earlier_run *e
 			       "run %s is just starting, in another process on the local machine",
 			       earlier->run);
 	if (run_has_only_lock(earlier->run))
-		print_notice("Run %s may have done a part of its work: the same "
-			     "command finishes that.  This only removes its lock on %s.",
+		print_notice("Run %s may have done a part of its work: the same command finishes "
+			     "that.  This only removes its lock on %s.",
 			     earlier->run, earlier->leftovers);
 	else
-		print_notice(
-			"Run %s stopped before it changed anything.  This removes its lock and its "
-			"directory on %s.",
-			earlier->run, earlier->leftovers);
+		print_notice("Run %s stopped before it changed anything.  This removes its lock "
+			     "and its directory on %s.",
+			     earlier->run, earlier->leftovers);
 	if (plan_members(plan, discovery, err) || operation_ask(c, err) ||
 	    fleet_run(discovery->fleet, remove_lock_on_node, &plan->ctx, NULL, err))
 		return -1;

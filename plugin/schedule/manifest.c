@@ -250,10 +250,9 @@ static void tell_mounts(const struct filling *f)
 
 	for (size_t i = 0; i < f->values[FILE_].count; i++)
 		paths = arena_join_list(f->arena, paths, ", ", f->values[FILE_].items[i]);
-	print_warning(
-		"--with-pki lets the job's pod read the cluster's CA keys, so whoever controls "
-		"its image can make an administrator's certificate.  It mounts %s",
-		paths);
+	print_warning("--with-pki lets the job's pod read the cluster's CA keys, so whoever "
+		      "controls its image can make an administrator's certificate.  It mounts %s",
+		      paths);
 }
 
 /*

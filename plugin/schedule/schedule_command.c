@@ -37,10 +37,9 @@ static const char *image_of(const struct options *opts)
 static int check_flags(const struct options *opts, struct err *err)
 {
 	if (opts->systemd && (!opts->store.to || !strstr(opts->store.to, "://")))
-		return err_set(
-			err, ERR_USAGE,
-			"--systemd needs --to s3://..., azure://... or sftp://...; for a local "
-			"directory, run `save --to DIR` from cron");
+		return err_set(err, ERR_USAGE,
+			       "--systemd needs --to s3://..., azure://... or sftp://...; for a "
+			       "local directory, run `save --to DIR` from cron");
 	if (opts->systemd && (opts->cron || opts->image || opts->name || opts->discover.nodes ||
 			      opts->monitoring.push_metrics || opts->drill_cron || opts->s3_role ||
 			      opts->save.plaintext || opts->save.recipients_file ||
@@ -56,10 +55,10 @@ static int check_flags(const struct options *opts, struct err *err)
 	if (opts->print.output != OUTPUT_TABLE && opts->systemd)
 		return err_set(err, ERR_USAGE, "-o cannot be used with --systemd");
 	if (!opts->systemd && (!opts->store.to || !store_credential_names(opts->store.to)))
-		return err_set(err, ERR_USAGE,
-			       "schedule needs --to s3://bucket/prefix or "
-			       "azure://container/prefix; for other stores, use "
-			       "--systemd on a machine outside the cluster");
+		return err_set(
+			err, ERR_USAGE,
+			"schedule needs --to s3://bucket/prefix or azure://container/prefix; for "
+			"other stores, use --systemd on a machine outside the cluster");
 	if (!opts->systemd && !image_of(opts))
 		return err_set(err, ERR_USAGE,
 			       "schedule needs --image NAME, an image of this program in your "

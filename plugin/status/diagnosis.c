@@ -212,10 +212,9 @@ static bool find_split(struct rules *r)
 					  (unsigned long long)h->cluster_id,
 					  (unsigned long long)h->leader,
 					  (unsigned long long)h->revision));
-	f->advice =
-		"only you can tell which part has the right data.  Save each with " US
-		"save FILE --nodes NAME=ADDRESS, and compare them with diff.  Then stop kubelet "
-		"and etcd on the nodes of the wrong part, and run recover again";
+	f->advice = "only you can tell which part has the right data.  Save each with " US
+		    "save FILE --nodes NAME=ADDRESS, and compare them with diff.  Then stop "
+		    "kubelet and etcd on the nodes of the wrong part, and run recover again";
 	return true;
 }
 
@@ -663,9 +662,8 @@ static void advise_waiting(struct rules *r, struct finding *f)
 					 : "it is not known whether the data is sound",
 				 list_in(r, STATE(STOPPED), false));
 	else
-		f->advice =
-			"most members run, so the quorum can return without a restore: check the "
-			"network between them";
+		f->advice = "most members run, so the quorum can return without a restore: check "
+			    "the network between them";
 	f->may_pass = !silent && !count_in(r, STATE(UNKNOWN));
 }
 

@@ -333,12 +333,11 @@ static void evaluate_expected_wal(struct status *s)
 	const struct backup_status *b = &s->backup;
 
 	if (!b->wal)
-		alarm_add(
-			s,
-			"the store should have etcd's WAL, but has none after any snapshot: start "
-			"archive again.  If you have stopped it for good: kubectl etcd-backup "
-			"archive --to %s --disable",
-			b->url);
+		alarm_add(s,
+			  "the store should have etcd's WAL, but has none after any snapshot: "
+			  "start archive again.  If you have stopped it for good: kubectl "
+			  "etcd-backup archive --to %s --disable",
+			  b->url);
 	if (b->newest && b->wal_state.recipients[0] &&
 	    metadata_has_other_recipients(&b->newest->metadata, b->wal_state.recipients))
 		alarm_add(s,
@@ -355,17 +354,15 @@ static void evaluate_rebuild(struct status *s)
 	if (b->lost_key)
 		alarm_add(s, "%s; %s", b->no_rebuild, b->for_rebuild);
 	else if (b->outdated && b->wal_state.is_expected)
-		alarm_add(
-			s,
-			"%s, so the WAL is ahead of what a rebuild could start from; run: kubectl "
-			"etcd-backup save --to %s --with-pki --encrypt-to age1...",
-			b->outdated, b->url);
+		alarm_add(s,
+			  "%s, so the WAL is ahead of what a rebuild could start from; run: "
+			  "kubectl etcd-backup save --to %s --with-pki --encrypt-to age1...",
+			  b->outdated, b->url);
 	else if (b->lacks_files && b->could_save_files && !s->allow_no_files)
-		alarm_add(
-			s,
-			"the store could not rebuild this cluster: %s; %s  If you keep these files "
-			"elsewhere: status --with-pki=false",
-			b->no_rebuild, b->for_rebuild);
+		alarm_add(s,
+			  "the store could not rebuild this cluster: %s; %s  If you keep these "
+			  "files elsewhere: status --with-pki=false",
+			  b->no_rebuild, b->for_rebuild);
 }
 
 /* A gap cannot be fixed, so it is an alarm only until the next snapshot. */

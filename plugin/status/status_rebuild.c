@@ -19,11 +19,10 @@ static const char *find_obstacle(struct arena *arena, const struct metadata *own
 		return "the control plane's files are not saved for the newest snapshot";
 	const char *saved = b->keys->metadata.saved_keys;
 	if (saved && key_names_lack(saved, b->newest->metadata.needed_keys, key))
-		return arena_printf(
-			arena,
-			"the newest snapshot needs the encryption key %s, which the files "
-			"of %s lack",
-			key, b->keys->name);
+		return arena_printf(arena,
+				    "the newest snapshot needs the encryption key %s, which the "
+				    "files of %s lack",
+				    key, b->keys->name);
 	const char *changed = pki_fingerprints_changed(own, &b->keys->metadata);
 	return changed ? arena_printf(arena, "%s has changed since %s", changed, b->keys->name)
 		       : NULL;

@@ -501,9 +501,8 @@ static void classify_webhooks(const struct items *items, const struct cluster_st
 		if (item_is_written(item) && !item->now &&
 		    is_webhook_key(state, item->before.key) &&
 		    webhook_blocked_service(item->object, items, state))
-			leave_out(item,
-				  "the webhook would block its own pods: when they are ready, "
-				  "run this again");
+			leave_out(item, "the webhook would block its own pods: when they are "
+					"ready, run this again");
 	}
 	for (size_t i = 0; i < state->keys->count; i++) {
 		const char *key = state->keys->list[i].key;

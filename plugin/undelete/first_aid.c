@@ -95,11 +95,10 @@ void first_aid_end(struct undelete *u, enum first_aid_end how)
 		if (why.cause == CAUSE_MISSING)
 			pvc->error = "its volume was erased before the first aid took effect";
 		else
-			print_warning(
-				"volume %s keeps the reclaim policy Retain: %s.  Only when its "
-				"PVC is back, and neither it nor its namespace is Terminating, "
-				"set the old policy: %s",
-				item_volume_name(pvc), why.text,
-				first_aid_command(u->arena, pvc, "Delete"));
+			print_warning("volume %s keeps the reclaim policy Retain: %s.  Only when "
+				      "its PVC is back, and neither it nor its namespace is "
+				      "Terminating, set the old policy: %s",
+				      item_volume_name(pvc), why.text,
+				      first_aid_command(u->arena, pvc, "Delete"));
 	}
 }

@@ -253,9 +253,8 @@ static int report_missing(const struct undelete *u, struct err *err)
 	err_set(err, ERR_ALARM, "%zu of the objects %s missing", missing,
 		missing == 1 ? "is" : "are");
 	err_because(err, CAUSE_MISSING);
-	return err_hint(err,
-			"if a controller or a GitOps tool has deleted them again, stop that, and "
-			"run the same command once more");
+	return err_hint(err, "if a controller or a GitOps tool has deleted them again, stop that, "
+			     "and run the same command once more");
 }
 
 int undelete_put(struct undelete *u, struct err *err)

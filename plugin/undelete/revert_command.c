@@ -65,17 +65,16 @@ static void show_one(struct arena *arena, const struct reversion *r)
 		print_plan_line("owners",
 				"an owner that was taken off is not put back: it may be gone");
 	if (r->method == REVERT_DECRYPT)
-		print_plan_line(
-			"encrypted",
-			"the difference can only be shown afterwards.  For the API server to "
-			"decrypt that version, it is "
-			"put into etcd for an instant, and clients that watch will see it twice");
+		print_plan_line("encrypted",
+				"the difference can only be shown afterwards.  For the API server "
+				"to decrypt that version, it is put into etcd for an instant, and "
+				"clients that watch will see it twice");
 	if (r->method == REVERT_OVERWRITE)
-		print_plan_line("unreadable",
-				"the API server cannot read the object, so the old bytes are put "
-				"into etcd, with their uid "
-				"and status.  What is there now is overwritten: if only an "
-				"encryption key is missing, add that instead");
+		print_plan_line(
+			"unreadable",
+			"the API server cannot read the object, so the old bytes are put into "
+			"etcd, with their uid and status.  What is there now is overwritten: if "
+			"only an encryption key is missing, add that instead");
 	differences_print(differences_of(arena, r), print_notice);
 }
 

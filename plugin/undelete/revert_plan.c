@@ -123,12 +123,11 @@ int revert_decide(struct arena *arena, struct reversion *r, struct err *err)
 			"it was not bound to this volume then, and a PVC cannot change its volume",
 			"see \"A recreated PVC\" in docs/revert.md", err);
 	if (may_erase_volume(r, stored))
-		return refuse(
-			"that version has the reclaim policy Delete, and a PVC that the volume "
-			"is not bound to now: its data would be erased",
-			"to bring that PVC back: kubectl etcd-backup undelete pvc/NAME -n "
-			"NAMESPACE",
-			err);
+		return refuse("that version has the reclaim policy Delete, and a PVC that the "
+			      "volume is not bound to now: its data would be erased",
+			      "to bring that PVC back: kubectl etcd-backup undelete pvc/NAME -n "
+			      "NAMESPACE",
+			      err);
 	/* a controller would act on the old bytes, and write its status into them */
 	if (now && !before && !text_among(r->resource, " secrets configmaps "))
 		return refuse("etcd has forgotten that version, and the API server cannot be given "

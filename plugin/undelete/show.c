@@ -295,11 +295,10 @@ void undelete_show(const struct undelete *u)
 		print_plan_line("how",
 				"straight into etcd: admission and the audit log do not see it");
 	if (cause)
-		print_plan_line(
-			"restart",
-			"the leading kube-controller-manager, which would delete what belongs "
-			"to %s again; the API stays up",
-			object_id_text(arena, &cause->id));
+		print_plan_line("restart",
+				"the leading kube-controller-manager, which would delete what "
+				"belongs to %s again; the API stays up",
+				object_id_text(arena, &cause->id));
 }
 
 int undelete_report_shortfalls(const struct undelete *u, struct err *err)

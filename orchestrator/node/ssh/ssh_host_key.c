@@ -136,18 +136,17 @@ static int hint_unknown(const struct ssh_target *target, const char *type, struc
 	if (target->port != 22)
 		snprintf(port, sizeof(port), " -p %u", target->port);
 	if (target->proxy || target->host_key_alias)
-		return err_hint(err,
-				"log in once with %s, and compare the fingerprint with the node's "
-				"own",
-				target->ssh_command);
-	return err_hint(err,
-			"compare the fingerprint with the node's own, then: ssh-keyscan%s "
-			"-t %s %s >> %s",
-			port,
-			strncmp(type, "ecdsa", 5) == 0 ? "ecdsa"
-			: strcmp(type, "ssh-rsa") == 0 ? "rsa"
-						       : "ed25519",
-			target->host, file);
+		return err_hint(
+			err, "log in once with %s, and compare the fingerprint with the node's own",
+			target->ssh_command);
+	return err_hint(
+		err,
+		"compare the fingerprint with the node's own, then: ssh-keyscan%s -t %s %s >> %s",
+		port,
+		strncmp(type, "ecdsa", 5) == 0 ? "ecdsa"
+		: strcmp(type, "ssh-rsa") == 0 ? "rsa"
+					       : "ed25519",
+		target->host, file);
 }
 
 /* Adds a new host to the first file.  As with ssh it is no error when that cannot be written. */

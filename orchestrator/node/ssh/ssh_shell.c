@@ -164,8 +164,7 @@ static int no_exit_status(struct err *err)
 {
 	err_set(err, ERR_SSH, "the connection ended before the command's exit status arrived");
 	return err_hint(err, "sshd closed the channel early, or ran something else: look for "
-			     "ForceCommand in its sshd_config and command= in "
-			     "authorized_keys");
+			     "ForceCommand in its sshd_config and command= in authorized_keys");
 }
 
 /*

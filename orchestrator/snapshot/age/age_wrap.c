@@ -201,10 +201,9 @@ static int report_no_key(const struct age_header *header, const struct age_ident
 	err_set(err, ERR_CONFIG,
 		"none of %zu identities matches any of the age file's %zu recipients",
 		identities->count, header->count);
-	return err_hint(err,
-			"an age file does not name its recipients: try your other key files; "
-			"--identity may be repeated.  `age-keygen -y FILE` must print a key that "
-			"save was given in --encrypt-to or --recipients-file");
+	return err_hint(err, "an age file does not name its recipients: try your other key files; "
+			     "--identity may be repeated.  `age-keygen -y FILE` must print a key "
+			     "that save was given in --encrypt-to or --recipients-file");
 }
 
 int age_unwrap(const struct age_header *header, const struct age_identities *identities,

@@ -48,9 +48,8 @@ static int set_path(struct arena *arena, const char *host, const char *container
 	err_set(err, ERR_CONFIG,
 		AZURE_SAS_VARIABLE " is for \"%.100s\", not for the container \"%s\"", rest + 1,
 		container);
-	return err_hint(err,
-			"use the SAS URL of that container or of its storage account; the store is "
-			"azure://CONTAINER/PREFIX");
+	return err_hint(err, "use the SAS URL of that container or of its storage account; the "
+			     "store is azure://CONTAINER/PREFIX");
 }
 
 static int refuse(const char *why, struct err *err)

@@ -57,10 +57,9 @@ static int create_dir(struct sftp_store *store, struct ssh_sftp *sftp, struct er
 	}
 	bool no_parent = sftp_is_missing(sftp, err);
 	sftp_set_error(store, NULL, err);
-	return no_parent ? err_hint(err,
-				    "its parent directory does not exist either: check the path, "
-				    "or create it on the server; a path relative to the home "
-				    "directory begins with /~/")
+	return no_parent ? err_hint(err, "its parent directory does not exist either: check the "
+					 "path, or create it on the server; a path relative to the "
+					 "home directory begins with /~/")
 			 : -1;
 }
 

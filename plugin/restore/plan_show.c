@@ -220,7 +220,8 @@ bool plan_can_roll_back(const struct plan *plan)
 	for (size_t i = 0; i < here->count; i++)
 		voters[i] = plan->nodes[i].voters_before;
 	return !plan->left_out.count && !plan->ctx.survivor && !plan->type.on_blank_hosts &&
-	       !plan->type.spares_cluster && cluster_has_all_voters(here, voters);
+	       !plan->type.spares_cluster && !text_same(plan->ctx.playbook, "repair-database") &&
+	       cluster_has_all_voters(here, voters);
 }
 
 const char *plan_resume_command(const struct plan *plan)

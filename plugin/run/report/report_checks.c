@@ -137,9 +137,10 @@ static void add_step_checks(struct arena *arena, struct tree *list, const struct
 			    bool undo)
 {
 	const struct play_ctx *ctx = r->ctx;
-	/* a rebuild and a rollback build and prove their members as a restore does */
-	const char *playbook =
-		text_among(ctx->playbook, " rebuild rollback ") ? "restore" : ctx->playbook;
+	/* these build and prove their members as a restore does */
+	const char *playbook = text_among(ctx->playbook, " rebuild rollback repair-database ")
+				       ? "restore"
+				       : ctx->playbook;
 
 	for (size_t i = 0; i < LENGTH(step_checks); i++) {
 		const struct step_check *c = &step_checks[i];

@@ -185,7 +185,7 @@ set_status() { kn patch "$1" --subresource=status --type=merge -p "status: {$2}"
 }
 
 @test "a bundle of CAs of a system's size reaches the jobs, and so does an archive's name" {
-	yes "$(<"$NODE/pki/ca.crt")" | head -n $((600 * $(wc -l <"$NODE/pki/ca.crt"))) >bundle.pem
+	yes -- "$(<"$NODE/pki/ca.crt")" | head -n $((600 * $(wc -l <"$NODE/pki/ca.crt"))) >bundle.pem
 	(cd "$ROOT" && krew/image "$WORK/image.tar" localhost/own:1 amd64=/bin/true)
 	AWS_CA_BUNDLE=$WORK/bundle.pem run -0 init "$BUCKET" --image image.tar --dry-run=client
 	assert_line --partial 'with the image localhost/own:1'

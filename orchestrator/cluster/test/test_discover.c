@@ -55,6 +55,11 @@ void node_ssh_release(struct node *node)
 	(void)node;
 }
 
+int node_ssh_open_asking(struct node *node, uint64_t end, uint64_t ms, struct err *err)
+{
+	return node_open(node, end < deadline_in(ms) ? end : deadline_in(ms), err);
+}
+
 /* This machine's units are not the nodes'. */
 static int has_no_units(struct node *node, const char *const args[], const struct node_input *input,
 			uint64_t deadline, struct buf *out, struct buf *errs, int *status,

@@ -43,8 +43,9 @@ serve() {
 
 @test "with blank and stale pages, nothing certain is wrong, and nothing readable is lost" {
 	need_built plain/test/e2e/programs/salvage/seeds
+	[[ -z ${LONG:-} ]] || : "${SEEDS:=1000}"
 	run -0 "$BUILD/plain/test/e2e/programs/salvage/seeds" "$NODE/etcd-data/member" \
-		"$SHARED/record.json" "${SEEDS:-1000}" "$SHARED"/{old.db,earlier-*}
+		"$SHARED/record.json" "${SEEDS:-50}" "$SHARED"/{old.db,earlier-*}
 	echo "# $output" >&3
 }
 

@@ -109,9 +109,9 @@ static enum salvage_verdict judge_key(const struct salvage *s, struct salvaged_k
 {
 	if (s->wal_from && key->position >= s->wal_from && !key->is_in_wal)
 		key->source = SOURCE_OLD_PAGE; /* The WAL has another value for that write. */
-	const bool is_certain =
-		key->is_in_wal || (key->source != SOURCE_OLD_PAGE &&
-				   salvage_position(key->newest_at + 1) >= known_from);
+	const uint64_t newest_at = s->has_stale_page ? key->position >> SUB_BITS : key->newest_at;
+	const bool is_certain = key->is_in_wal || (key->source != SOURCE_OLD_PAGE &&
+						   salvage_position(newest_at + 1) >= known_from);
 
 	if (key->is_transient || (key->is_written ? !key->put : !key->is_live))
 		return SALVAGE_ABSENT;

@@ -63,6 +63,7 @@ struct salvage {
 	const struct bolt_map *settings; /* has sound buckets besides "key"; NULL: no file has */
 	char prefix[OBJECT_PREFIX_SIZE];
 	bool has_prefix, has_alarm, has_tree; /* the last: `settings` is a member's present root */
+	bool has_stale_page; /* so one that fits its parent may be from before a compaction, too */
 
 	/* The report.  The lists have sentences. */
 	const char *lacks_end; /* why the last writes are not known; NULL: they are */

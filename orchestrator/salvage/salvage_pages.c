@@ -158,12 +158,13 @@ static void walk(struct file *f, const struct bolt_page *page, uint64_t end, uns
 		    take_record(f, &e, end && from >= end ? SOURCE_OLD_PAGE : f->source))
 			cover(f, from, end && to > end ? end : to);
 		/* A child whose first key is not this one is from another time. */
-		if (page->branch && depth < DEPTH_MAX && f->pages_left &&
-		    get_page(f, e.child, &child) && !f->is_read[child.id] &&
-		    get_element(f, &child, 0, &other) == from) {
-			f->pages_left--;
+		if (!page->branch || depth >= DEPTH_MAX || !f->pages_left)
+			continue;
+		if (!get_page(f, e.child, &child) || get_element(f, &child, 0, &other) != from)
+			f->s->has_stale_page |= e.child < f->map.size / f->map.page_size &&
+						bolt_u64(f->map.data + e.child * f->map.page_size);
+		else if (!f->is_read[child.id] && f->pages_left--)
 			walk(f, &child, to, depth + 1);
-		}
 	}
 }
 

@@ -57,7 +57,7 @@ void node_ssh_release(struct node *node)
 
 int node_ssh_open_asking(struct node *node, uint64_t end, uint64_t ms, struct err *err)
 {
-	return node_open(node, end < deadline_in(ms) ? end : deadline_in(ms), err);
+	return node_open(node, deadline_sooner(end, ms), err);
 }
 
 /* This machine's units are not the nodes'. */

@@ -69,7 +69,8 @@ starts_empty() {
 }
 
 @test "a --data-dir that is on no volume, beside a restored directory" {
-	while_down "$FIRST_NODE" '/opt/etcdutl snapshot restore /opt/night.db --data-dir /var/lib/etcd-new
+	while_down "$FIRST_NODE" '/opt/etcdutl snapshot restore /opt/night.db \
+		--data-dir /var/lib/etcd-new
 		sed -i s,--data-dir=.*,--data-dir=/var/lib/etcd-new, manifests/etcd.yaml'
 	starts_empty
 	recovers 'repair files --data-dir /var/lib/etcd '
@@ -108,7 +109,8 @@ starts_empty() {
 	old=$(address_of "$FIRST_NODE")
 	# As in a cluster whose endpoint is the node's address.
 	k_there get configmaps -A -o json | jq '.items |= map(select(.metadata.name |
-		IN("kube-proxy", "cluster-info", "kubeadm-config")))' | sed "s/$FIRST_NODE:6443/$old:6443/" |
+		IN("kube-proxy", "cluster-info", "kubeadm-config")))' |
+		sed "s/$FIRST_NODE:6443/$old:6443/" |
 		k replace -f -
 	on "$FIRST_NODE" "sed -i s/$FIRST_NODE:6443/$old:6443/ /etc/kubernetes/*.conf
 		install -D /etc/kubernetes/admin.conf /root/.kube/config"

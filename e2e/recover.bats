@@ -39,7 +39,7 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 @test "delete --all in kube-system is undone, and is no reason for a restore" {
 	local proxy
 	cluster_works
-	run -0 play 'Type this' 1
+	run -0 play 'If you have run init' 1
 	assert_line --regexp "$ALL_WELL.*nothing was changed"
 
 	proxy=$(uid_of daemonset/kube-proxy)
@@ -92,7 +92,7 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 
 	run -3 plugin status
 	assert_count 2 '^alarm .*data is damaged'
-	ANSWERS=kind-$CLUSTER run -0 play 'Type this' 1
+	ANSWERS=kind-$CLUSTER run -0 play 'If you have run init' 1
 	assert_recovered 'repair quorum'
 	assert_output --regexp 'NO REDUNDANCY.*is a member again.*is a member again'
 	refute_output --partial 'etcd-backup rollback'

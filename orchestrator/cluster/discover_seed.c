@@ -46,7 +46,7 @@ static int read_members(struct node *node, struct arena *arena, struct cluster *
 	const uint64_t deadline = deadline_in(READ_MS);
 	struct member own = { .data_dir = DEFAULT_DATA_DIR };
 	struct bolt_info info = { .revision = 0 };
-	const struct tree *pod;
+	const struct tree *pod = NULL;
 	struct host_ref self;
 
 	if (discover_read_manifest(node, arena, "etcd", &(bool){ false }, deadline, &pod, err))

@@ -47,7 +47,7 @@ void spans_add(struct spans *spans, uint64_t from, uint64_t to)
 	if (last && from >= last->from && from <= last->to) {
 		last->to = to > last->to ? to : last->to;
 	} else if (from < to) {
-		if (!(spans->count & (spans->count + 1))) /* The room doubles at 0, 1, 3, 7... */
+		if (!spans->list || !(spans->count & (spans->count + 1))) /* at 0, 1, 3, 7... */
 			spans->list = mem_grow(spans->list, 2 * (spans->count + 1) * sizeof(*last));
 		spans->list[spans->count++] = (struct span){ from, to };
 	}
@@ -137,8 +137,9 @@ void salvage_judge(struct salvage *s)
 	struct salvaged_key *key;
 
 	spans_sort(&s->known);
-	const uint64_t known_from =
-		s->lacks_end ? UINT64_MAX : s->known.list[s->known.count - 1].from;
+	const uint64_t known_from = s->lacks_end || !s->known.list
+					    ? UINT64_MAX
+					    : s->known.list[s->known.count - 1].from;
 	find_holes(s);
 	for (size_t i = 0; (key = salvage_next(s, &i));) {
 		/* These are the marks of a restore, and of the last compaction. */

@@ -404,7 +404,7 @@ int manifest_write(const struct discover_settings *settings, const struct schedu
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(discovery) struct discovery d = { .arena = NULL };
 
-#define X(index, text) { .name = text },
+#define X(index, text) { .name = (text) },
 	struct filling f = { .arena = arena, .values = { VALUE_LIST(X) } };
 #undef X
 

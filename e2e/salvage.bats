@@ -81,6 +81,21 @@ serve() {
 	assert_line --regexp '^SALVAGED +20'
 }
 
+@test "with only the WAL left, the hints lead to a salvage" {
+	mkdir -p "$WORK/copy/member/snap"
+	cp -r "$NODE/etcd-data/member/wal" "$WORK/copy/member"
+	run -2 plugin repair database "$WORK/copy" "$WORK/s.db"
+	assert_line --partial 'make an empty db'
+	touch "$WORK/copy/member/snap/db"
+	run -6 plugin verify "$WORK/copy"
+	assert_line --partial 'repair database'
+	run -2 plugin repair database "$WORK/copy" "$WORK/s.db" --from "$SHARED/old.db"
+	assert_line --partial 'use --snapshot'
+	run plugin repair database "$WORK/copy" "$WORK/s.db" --snapshot "$SHARED/old.db"
+	assert_line --regexp '^  certain +[0-9]{3} keys'
+	plugin verify "$WORK/s.db"
+}
+
 @test "a member whose database is sound is not salvaged" {
 	run -1 plugin repair database --nodes cp-1=127.0.0.1 --yes
 	assert_line --partial 'a salvage is the last resort'

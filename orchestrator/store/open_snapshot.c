@@ -414,7 +414,8 @@ int snapshot_hint_damaged(struct err *err)
 {
 	if (err->code == ERR_CORRUPT && !err->hint[0])
 		err_hint(err, "fetch it again, or use another copy or another snapshot; verify "
-			      "checks whether a snapshot is intact");
+			      "checks whether a snapshot is intact.  To salvage a data directory: "
+			      "kubectl etcd-backup repair database --help");
 	return -1;
 }
 

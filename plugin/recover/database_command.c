@@ -16,6 +16,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { COPY_MS = 6 * 3600 * 1000, STALL_MS = 10 * 60 * 1000, SHOWN = 20 };
@@ -55,7 +56,10 @@ static int salvage_all(const struct options *opts, struct job *job, uint64_t tim
 {
 	struct live_database *old = &job->snapshot;
 	const char *name = job->names[job->count] = opts->history.snapshot;
+	struct stat st;
 
+	if (opts->store.from && !stat(opts->store.from, &st) && S_ISREG(st.st_mode))
+		return err_set(err, ERR_USAGE, "--from takes a store; for a file, use --snapshot");
 	if (name && (snapshot_open(&opts->snapshot, name, &old->snapshot, err) ||
 		     live_database_read(&old->snapshot.file, old, err)))
 		return -1;
@@ -144,7 +148,8 @@ static int salvage_directory(const struct options *opts, struct job *job, struct
 
 	if (!member || opts->arg_count != 2)
 		return err_set(err, ERR_USAGE,
-			       "expected a directory with member/snap/db, and a new file");
+			       "expected a directory with member/snap/db, and a new file.  If only "
+			       "the WAL is left, make an empty db in your copy");
 	const char *path = arena_printf(s->arena, "%s/snap/db", member);
 	scoped(fd) int fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)

@@ -1,6 +1,4 @@
-/*
- * archive_await: a repair has not ended before the backups go on.
- */
+/* archive_await: a repair has not ended before the backups go on. */
 #include "plugin/archive/archive.h"
 
 #include "base/file.h"

@@ -1,6 +1,4 @@
-/*
- * archive_base: when the archive needs a new base snapshot, and when it may take one.
- */
+/* archive_base: when the archive needs a new base snapshot, and when it may take one. */
 #include "plugin/archive/archive.h"
 
 #include "cluster/fingerprints.h"

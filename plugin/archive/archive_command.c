@@ -1,6 +1,4 @@
-/*
- * archive: ships etcd's WAL to a store, until it is stopped.
- */
+/* archive: ships etcd's WAL to a store, until it is stopped. */
 #include "plugin/archive/archive.h"
 #include "plugin/cli/options.h"
 #include "store/latest_snapshot.h"

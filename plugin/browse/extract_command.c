@@ -1,6 +1,4 @@
-/*
- * extract: prints one object of a snapshot, ready for kubectl apply.
- */
+/* extract: prints one object of a snapshot, ready for kubectl apply. */
 #include "kube/api_resources.h"
 #include "plugin/cli/options.h"
 #include "store/search_snapshots.h"

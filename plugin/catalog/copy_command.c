@@ -1,6 +1,4 @@
-/*
- * copy: copies a snapshot, its companion files and its WAL to another store, unchanged.
- */
+/* copy: copies a snapshot, its companion files and its WAL to another store, unchanged. */
 #include "pitr/copy_wal.h"
 #include "plugin/cli/options.h"
 #include "store/latest_snapshot.h"

@@ -1,6 +1,4 @@
-/*
- * estimate: forecasts the growth of the database and the store from the stored metadata files.
- */
+/* estimate: forecasts the growth of the database and the store from the stored metadata files. */
 #include "plugin/catalog/growth.h"
 #include "plugin/cli/options.h"
 #include "store/clusters.h"

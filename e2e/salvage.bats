@@ -41,12 +41,20 @@ serve() {
 	etcd_start
 }
 
-@test "with blank and stale pages, nothing certain is wrong, and nothing readable is lost" {
+try_seeds() {
 	need_built plain/test/e2e/programs/salvage/seeds
-	[[ -z ${LONG:-} ]] || : "${SEEDS:=1000}"
 	run -0 "$BUILD/plain/test/e2e/programs/salvage/seeds" "$NODE/etcd-data/member" \
-		"$SHARED/record.json" "${SEEDS:-50}" "$SHARED"/{old.db,earlier-*}
+		"$SHARED/record.json" "$1" "$SHARED"/{old.db,earlier-*}
 	echo "# $output" >&3
+}
+
+@test "with blank and stale pages, nothing certain is wrong, and nothing readable is lost" {
+	try_seeds 50
+}
+
+# bats test_tags=long
+@test "the same holds for a thousand seeds" {
+	try_seeds "${SEEDS:-1000}"
 }
 
 @test "a complete result is served by etcd as it was, and the original is not written to" {

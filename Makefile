@@ -350,7 +350,8 @@ robustness: deps-test all
 ROUNDS ?= 50
 chaos: deps-test all
 	@PLUGIN=$(BUILD)/kubectl-etcd_backup e2e/chaos/run --results $(BUILD)/chaos --seed $(or $(SEED),1) \
-		$(if $(FAILURES),--failures $(FAILURES)) $(if $(KEEP),--keep $(KEEP)) $(ROUNDS)
+		$(if $(FAILURES),--failures $(FAILURES)) $(if $(TWIST),--twist $(TWIST)) \
+		$(if $(KEEP),--keep $(KEEP)) $(ROUNDS)
 
 test-unit:
 	@e2e/run-tests 'test_*'

@@ -28,6 +28,8 @@ jobs:
           - robustness
           - chaos SEED=${{ github.run_number }} ROUNDS=1-25
           - chaos SEED=${{ github.run_number }} ROUNDS=26-50
+          - chaos SEED=${{ github.run_number }} ROUNDS=26 CONTROL_PLANES=1
+          - chaos SEED=${{ github.run_number }} ROUNDS=5 DATA_MIB=500
     runs-on: ubuntu-24.04
     timeout-minutes: 350 # GitHub allows 360
     container: # as in test.yaml

@@ -20,18 +20,6 @@ settle() {
 	sleep 15 # kubelet's housekeeping and a quiet processor
 }
 
-# fill MB: keys that Kubernetes does not look at, 10 KB each, 100 a transaction
-fill() {
-	docker exec -i "$FIRST_NODE" bash -es "$1" <<'B'
-pki=/etc/kubernetes/pki/etcd etcdctl=/proc/$(pgrep -xo etcd)/root/usr/local/bin/etcdctl
-for ((i = 0; i < $1; i++)); do
-	head -c 780000 /dev/urandom | base64 -w 10400 |
-		awk -v i=$i 'NR == 1 { print "" } { print "put /bench/" i "/" NR, $0 } END { print "\n" }' |
-		$etcdctl --cacert $pki/ca.crt --cert $pki/server.crt --key $pki/server.key txn >/dev/null
-done
-B
-}
-
 # measure NAME COMMAND...: prints how long the API was down, the whole time, and the peak memory
 measure() {
 	local name=$1 probe from whole

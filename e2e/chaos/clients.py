@@ -29,7 +29,8 @@ class Writer(Client):
 
     def __init__(self, cluster):
         self.acknowledged = {}  # key: Unix time
-        self.on_empty_cluster = set()  # the keys that a member took after it had started empty
+        self.revisions = {}  # key: its revision
+        self.went_back = set()  # the keys that got a lower revision than an earlier one
         self.pause = threading.Lock()  # nothing is written while somebody else holds it
         super().__init__(cluster)
 
@@ -46,8 +47,9 @@ class Writer(Client):
                     status, text = self.cluster.request("POST", WRITES, body, node, 2)
                 if status in (200, 201):
                     revision = int(json.loads(text)["metadata"]["resourceVersion"])
+                    self.revisions[key] = revision
                     if revision < newest:
-                        self.on_empty_cluster.add(key)
+                        self.went_back.add(key)
                     newest = max(newest, revision)
                     self.acknowledged[key] = time.time()
 

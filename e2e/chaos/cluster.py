@@ -1,5 +1,6 @@
 """The cluster of kind/up and an S3 server, both reached without the program."""
 import base64
+import dataclasses
 import http.client
 import json
 import os
@@ -14,7 +15,12 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "kubectl-etcd-backup"
-STATE = CACHE / "chaos"  # what a set-up that is kept needs next time
+# What a set-up that is kept needs next time.
+STATE = CACHE / f"chaos-{os.environ.get('KIND_CLUSTER', 'ha')}"
+SIZE = int(os.environ.get("CONTROL_PLANES", 3))
+HAS_INIT = SIZE > 1  # A single control plane has no store, no profile and no backup.
+DATA_MIB = int(os.environ.get("DATA_MIB", 0))
+os.environ.setdefault("CEPH_GB", str(3 + DATA_MIB // 80))  # A restore adds two snapshots.
 NETWORK_ERRORS = (OSError, http.client.HTTPException)
 
 
@@ -57,9 +63,19 @@ def on(node, script, **options):
     return run("docker", "exec", "-i", node, "bash", "-c", script, **options)
 
 
+@dataclasses.dataclass
+class Cause:
+    """A fault that the program may leave to the user, who removes it once it has been named."""
+    node: str
+    words: str  # A regular expression for what names it.
+    remove: str  # A script for the node.
+    is_there: str = "true"  # Another, which fails if the program has removed it.
+    is_bearable: bool = False  # The cluster may work in spite of it.
+
+
 class Cluster:
     def __init__(self):
-        for line in run("kind/up", timeout=None).splitlines():
+        for line in run("env", f"WORKERS={min(SIZE, 2)}", "kind/up", timeout=None).splitlines():
             name, value = shlex.split(line)[1].split("=", 1)
             if name != "ETCD_VERSION":  # the next kind/up would take that as an order
                 os.environ[name] = value
@@ -68,7 +84,9 @@ class Cluster:
         self.nodes = list(self.addresses)  # the control planes of now; a spare may be among them
         self.first, self.spare = self.nodes[0], f"{self.name}-spare"
         self.balancer = f"{self.name}-external-load-balancer"
-        self.off, self.gone = set(), set()
+        self.workers = dict(pair.split("=") for pair in os.environ["WORKER_NODES"].split(","))
+        self.off, self.gone, self.causes = set(), set(), []
+        self.moved = {}  # node: the address that it had
         config = json.loads(self.kubectl("config", "view", "--raw", "--minify", "-o", "json"))
         server, user = config["clusters"][0]["cluster"], config["users"][0]["user"]
         self.endpoint = server["server"].removeprefix("https://")
@@ -83,11 +101,18 @@ class Cluster:
     def kubectl(self, *arguments, **options):
         return run(os.environ["KUBECTL"], "--request-timeout=20s", *arguments, **options)
 
-    def shell(self, *command):
+    def nodes_flag(self):
+        return ",".join(f"{node}={self.addresses[node]}" for node in self.nodes)
+
+    def shell(self, *command, **options):
         """Calls a function of e2e/lib."""
-        nodes = ",".join(f"{node}={self.addresses[node]}" for node in self.nodes)
-        script = 'for name in base kind failures; do . "e2e/lib/$name.bash"; done; "$@"'
-        return run("bash", "-c", script, "bash", *command, env=dict(os.environ, NODES=nodes))
+        script = """for name in base kind failures on-node applications; do
+            . "e2e/lib/$name.bash"; done; "$@" """
+        return run("bash", "-c", script, "bash", *command, **options, env=dict(
+            os.environ, NODES=self.nodes_flag(), FIRST_NODE=self.first, WORK=STATE, CACHE=CACHE))
+
+    def members(self, node):
+        return json.loads(self.shell("etcdctl_on", node, "member", "list", "-w", "json"))["members"]
 
     def connect(self, node, timeout):
         """To that node's API server, or through the load balancer if node is None."""
@@ -137,6 +162,23 @@ class Cluster:
             self.shell("switch_on", machine)
         self.off.remove(machine)
 
+    def remove(self, cause):
+        self.causes.remove(cause)
+        on(cause.node, f"if {cause.is_there}; then {cause.remove}; fi")
+
+    def move(self, node, address):
+        """The machine gets another address, and the user knows its host key there."""
+        self.shell("change_address", node, address)
+        if not self.moved.pop(node, None):
+            self.moved[node] = self.addresses[node]
+        self.addresses[node] = address
+        self.learn_host_key(node)
+
+    def learn_host_key(self, node):
+        keys = on(node, "cat /etc/ssh/ssh_host_*_key.pub").splitlines()
+        (STATE / "known_hosts").write_text(Path(os.environ["KNOWN_HOSTS"]).read_text() + "".join(
+            f"{self.addresses[node]},{node} {key}\n" for key in keys))
+
     def wipe(self, node):
         """As if it was installed again.  Its name, address, host key, images and volume stay."""
         on(node, """systemctl stop kubelet
@@ -175,10 +217,8 @@ class Cluster:
             "--tmpfs", "/run", "--volume", "/var", "--volume", "/lib/modules:/lib/modules:ro",
             first["Config"]["Image"])
         eventually(60, on, self.spare, "systemctl is-active ssh && ctr version")
-        address = self.addresses[self.spare] = on(self.spare, "hostname -I").split()[0]
-        keys = on(self.spare, "cat /etc/ssh/ssh_host_*_key.pub").splitlines()
-        (STATE / "known_hosts").write_text(Path(os.environ["KNOWN_HOSTS"]).read_text() + "".join(
-            f"{address},{self.spare} {key}\n" for key in keys))
+        self.addresses[self.spare] = on(self.spare, "hostname -I").split()[0]
+        self.learn_host_key(self.spare)
 
 
 class Store:
@@ -190,7 +230,7 @@ class Store:
 
     @property
     def endpoint(self):
-        return (self.directory / "endpoint").read_text()
+        return (self.directory / "endpoint").read_text() if HAS_INIT else ""
 
     def names(self, prefix):
         names, more = [""], True
@@ -216,7 +256,8 @@ class Store:
         gateway = run("docker", "inspect", "-f",
                       "{{range .NetworkSettings.Networks}}{{.Gateway}}{{end}}", node).strip()
         endpoint = run("e2e/servers/ceph", self.directory, timeout=None,
-                       env=dict(os.environ, CEPH_GB="2", CEPH_ADDRESS=gateway)).split()[-1]
+                       env=dict(os.environ, CEPH_GB=str(2 + DATA_MIB // 100),
+                                CEPH_ADDRESS=gateway)).split()[-1]
         run("curl", "-fsS", "--noproxy", "*", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user",
             "AKTEST:SKTEST", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
             "-H", "x-amz-acl: public-read", "-X", "PUT", f"{endpoint}/backups")

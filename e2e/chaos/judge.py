@@ -1,10 +1,11 @@
 """Decides whether a round has ended well.  It asks the API, etcdctl and the nodes, and never the
 program.  Each check raises Wrong."""
-import json
+import re
 import time
+from pathlib import Path
 
 from clients import WRITES, Watcher, Writer, versions
-from cluster import eventually, expect, on
+from cluster import HAS_INIT, SIZE, eventually, expect, on, run
 from stage import CLIENTS, HOME, SHOP, VOLUME_DATA, on_each
 
 PROBE = f"/apis/apps/v1/namespaces/{CLIENTS}/deployments/probe"
@@ -39,10 +40,9 @@ def serves(cluster):
         cluster.api("GET", "/readyz", node=node)
         cluster.api("PATCH", "/api/v1/namespaces/default",
                     {"metadata": {"annotations": {"chaos": str(time.time())}}}, node)
-    members = json.loads(cluster.shell("etcdctl_on", cluster.nodes[0], "member", "list", "-w",
-                                       "json"))["members"]
+    members = cluster.members(cluster.nodes[0])
     voters = sorted(member.get("name", "") for member in members if not member.get("isLearner"))
-    expect(len(members) == 3 and voters == sorted(cluster.nodes), f"the members are {members}")
+    expect(len(members) == SIZE and voters == sorted(cluster.nodes), f"the members are {members}")
 
 
 def is_whole(cluster):
@@ -53,12 +53,42 @@ def is_whole(cluster):
     expect(not cluster.shell("leftovers"), "a run is not finished")
 
 
+def uptime():
+    """The clock of the applications' ledgers."""
+    return float(Path("/proc/uptime").read_text().split()[0])
+
+
+def fingerprint(cluster, node):
+    """What any repair would change: files, processes, and the members that this node knows."""
+    script = """find /etc/kubernetes -type f | sort | xargs -r sha256sum; ls -A /var/lib/etcd
+        pgrep -lx 'etcd|kube-apiserver|kubelet'; true"""
+    return {f"{name}: {line}" for name in cluster.nodes for line in on(name, script).splitlines()} \
+        | set(map(str, cluster.members(node)))
+
+
+def words_were_true(said, damaged, has_sound_member, lost):
+    """said: all that was printed in a round.  damaged: nodes.  lost: a number of writes."""
+    before_repair = said.partition("Type ")[0]
+    for node in damaged:
+        expect(not re.search(rf"{node}: .*(no damage was found|is intact)", before_repair),
+               f"the damaged data of {node} was called sound")
+    expect(not (has_sound_member and "no member has intact data" in said),
+           "a member had intact data, which was denied")
+    if lost:
+        warning = re.search(r"RISK .*(lost|point in time|not carried over)", said)
+        expect(warning, f"{lost} writes are lost, and no RISK has said so")
+        promise = re.search(r"(?i)(nothing|no data) is lost|none goes further",
+                            said[:warning.start()])
+        expect(not promise, f"{lost} writes are lost, in spite of a promise")
+
+
 class Judge:
     def __init__(self, cluster, store, prefix, log):
         self.cluster, self.store, self.prefix, self.log = cluster, store, prefix, log
         self.writer = Writer(cluster)
         self.watchers = [Watcher(cluster, node) for node in cluster.nodes]
         eventually(120, self.volume_has_its_data)
+        eventually(180, self.applications_work)
         self.files = on(cluster.first, FILES)
         self.objects = {path: self.content(path) for path in OBJECTS + SYSTEM_OBJECTS}
         expect(all(self.objects.values()), "an object of the set-up is missing")
@@ -87,11 +117,19 @@ class Judge:
     def recover_was_true(self):
         """The seconds are for the load balancer, which checks its servers only now and then."""
         eventually(10, serves, self.cluster)
+        eventually(10, self.members_agree)
+        eventually(30, self.controllers_lead, time.strftime("%FT%T", time.gmtime()))
         for node, files in zip(self.cluster.nodes, on_each(self.cluster.nodes, lambda node: on(
                 node, FILES))):
             expect(files == self.files, f"{node} has other keys than before")
         changed = self.changed(SYSTEM_OBJECTS)
         expect(not changed, f"recover has exited with status 0, but these are not back: {changed}")
+
+    def controllers_lead(self, since):
+        for name in ("kube-controller-manager", "kube-scheduler"):
+            lease = self.cluster.api(
+                "GET", f"/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/{name}")
+            expect(lease["spec"]["renewTime"] > since, f"no {name} leads")
 
     def objects_are_back(self):
         changed = self.changed(OBJECTS + SYSTEM_OBJECTS)
@@ -107,13 +145,28 @@ class Judge:
             lost |= acknowledged.keys() - {key for item in items for key in item.get("data", {})}
         wrongly = sorted((acknowledged[key], key) for key in lost
                          if not may_be_lost[0] <= acknowledged[key] <= may_be_lost[1] and
-                         not (may_be_lost[1] and key in self.writer.on_empty_cluster))
+                         not (may_be_lost[1] and key in self.writer.went_back))
         if wrongly:
             first, last = (time.strftime("%T", time.gmtime(wrongly[at][0])) for at in (0, -1))
             expect(False, f"{len(wrongly)} acknowledged writes are lost, from {first} to {last}")
         for key in lost:
             del self.writer.acknowledged[key]
         return len(lost)
+
+    def no_revision_went_back(self, since):
+        times = dict(self.writer.acknowledged)
+        expect(max(times.values()) > since, "no write succeeds")
+        back = [key for key in set(self.writer.went_back) if times.get(key, 0) > since]
+        expect(not back, f"{len(back)} writes got a lower revision than an earlier one")
+
+    def applications_are_unharmed(self, since):
+        """since: an uptime()."""
+        until = uptime()
+        ledgers = "".join(on(node, "cat /var/ledger/log") for node in self.cluster.workers)
+        run("e2e/applications/judge", since, until, *self.cluster.workers, input=ledgers)
+
+    def applications_work(self):
+        self.applications_are_unharmed(uptime() - 5)
 
     def watchers_agree(self):
         for watcher in self.watchers:
@@ -162,7 +215,8 @@ class Judge:
             condition["type"] == "Ready" and condition["status"] == "True"
             for condition in node["status"].get("conditions", []))
             for node in self.cluster.api("GET", "/api/v1/nodes")["items"]}
-        expect(ready == dict.fromkeys(self.cluster.nodes, True), f"the Nodes are ready: {ready}")
+        expect(ready == dict.fromkeys([*self.cluster.nodes, *self.cluster.workers], True),
+               f"the Nodes are ready: {ready}")
 
     def nothing_is_left(self):
         left = self.cluster.shell("leftovers").split() + list((HOME / "tmp").iterdir())
@@ -171,10 +225,10 @@ class Judge:
         expect(not left, f"left behind: {left}")
 
     def segments(self):
-        return self.store.names(f"{self.prefix}/log/")
+        return self.store.names(f"{self.prefix}/log/") if HAS_INIT else set()
 
     def archive_goes_on(self, before):
-        expect(self.segments() - before, "the WAL is not archived any more")
+        expect(not HAS_INIT or self.segments() - before, "the WAL is not archived any more")
 
     def all_is_well(self, may_be_lost):
         """may_be_lost: the first and the last Unix time of writes that may be lost, if all data
@@ -188,6 +242,7 @@ class Judge:
         for seconds, check, *arguments in [
                 (10, self.secrets_are_encrypted),
                 (10, self.members_agree),
+                (180, self.applications_work),
                 (120, self.nodes_are_ready),
                 (120, self.volume_has_its_data),
                 (120, self.is_rolled_out, PROBE),

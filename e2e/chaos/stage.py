@@ -13,7 +13,7 @@ import shutil
 import time
 from pathlib import Path
 
-from cluster import ROOT, STATE, Wrong, eventually, expect, on, run
+from cluster import DATA_MIB, HAS_INIT, ROOT, STATE, Wrong, eventually, expect, on, run
 
 PLUGIN = os.path.abspath(os.environ["PLUGIN"])
 PLAIN_PLUGIN = os.path.abspath(os.environ.get("PLAIN_PLUGIN", PLUGIN))
@@ -23,7 +23,7 @@ VOLUME_DATA = "what the database has written"
 ENCRYPTION_FILE = "/etc/kubernetes/pki/encryption.yaml"
 # The quota is small, so that a round can really fill etcd.
 FLAGS = {"kube-apiserver": f"--encryption-provider-config={ENCRYPTION_FILE}",
-         "etcd": f"--quota-backend-bytes={32 << 20}"}
+         "etcd": f"--quota-backend-bytes={(32 + 2 * DATA_MIB) << 20}"}
 
 
 def encryption_config(key):
@@ -76,7 +76,7 @@ def set_flags(cluster, wanted):
         for program, flag in FLAGS.items():
             change = f"-e '/^    - {program}$/a\\    - {flag}'" if wanted else ""
             script += f"""grep -qF -e '{flag}' manifests/{program}.yaml; [ $? = {int(not wanted)} ] || {{
-                sed -e '\\#{flag}#d' {change} manifests/{program}.yaml >edited
+                sed -e '/{flag.split('=')[0]}=/d' {change} manifests/{program}.yaml >edited
                 chmod 600 edited; mv edited manifests/{program}.yaml; }}\n"""
         on(node, script + '[ "$before" = "$(cat manifests/*)" ] || kill -KILL $old || true')
 
@@ -112,19 +112,31 @@ def apply_workload(cluster):
              f"image={os.environ['PAUSE_IMAGE']},greeting=hello")
 
 
+def apply_applications(cluster):
+    """Clients on the control planes would fail with their machines, whatever the program does."""
+    if not eventually(30, cluster.find, "/apis/apps/v1/namespaces/shop/statefulsets/db"):
+        cluster.shell("load_shop_image")
+    text = (ROOT / "e2e/applications/shop.yaml").read_text()
+    cluster.shell("put", text.replace("[{operator: Exists}]", "[]")
+                  .replace("0 0 1 1 *", '"* * * * *"'))
+
+
+def add_data(cluster):
+    size = int(on(cluster.first, "du -m /var/lib/etcd/member/snap/db").split()[0])
+    if size < 0.9 * DATA_MIB:
+        cluster.shell("fill", DATA_MIB * 100 // 117, timeout=None)
+
+
 def set_up(cluster, store, user, log):
     """Returns the prefix of the backups in the store's bucket."""
-    is_kept = not store.start(cluster.first) and (HOME / "prefix").exists() and \
-        cluster.find("/apis/apps/v1/namespaces/etcd-backup/deployments/etcd-backup-archive")
+    is_kept = not (HAS_INIT and store.start(cluster.first)) and (HOME / "prefix").exists() and \
+        eventually(30, cluster.find, f"/api/v1/namespaces/{CLIENTS}")
     if not is_kept:
         shutil.rmtree(HOME, ignore_errors=True)
         (HOME / "tmp").mkdir(parents=True)
         (HOME / "prefix").write_text(f"since-{int(time.time())}")
     prefix = (HOME / "prefix").read_text()
     shutil.copy(os.environ["KNOWN_HOSTS"], STATE / "known_hosts")
-    log("loading the image")
-    image()
-    on_each(cluster.nodes, load_image)
     log("encrypting Secrets, and lowering etcd's quota")
     on_each(cluster.nodes, lambda node: on(node, f"umask 077; cat >{ENCRYPTION_FILE}",
                                            input=encryption_config("chaos")))
@@ -133,8 +145,13 @@ def set_up(cluster, store, user, log):
     set_flags(cluster, True)
     log("installing the workload")
     apply_workload(cluster)
-    done = user.type(["init", f"s3://backups/{prefix}", "--image", image()[0], "--skip", "drill"])
-    expect(done.status == 0, "init has failed")
+    apply_applications(cluster)
+    add_data(cluster)
+    if HAS_INIT:
+        name = image()[0]
+        on_each(cluster.nodes, load_image)
+        done = user.type(["init", f"s3://backups/{prefix}", "--image", name, "--skip", "drill"])
+        expect(done.status == 0, "init has failed")
     return prefix
 
 
@@ -145,8 +162,9 @@ def tear_down(cluster):
                f"clusterrole/{SHOP}-web", *(f"namespace/{name}" for name in namespaces))
     cluster.request("PATCH", "/api/v1/namespaces/default",
                     {"metadata": {"annotations": {"chaos": None}}})
-    with contextlib.suppress(Wrong):  # only a node that has joined again has this taint
-        cluster.kubectl("taint", "nodes", "--all", "node-role.kubernetes.io/control-plane-")
+    cluster.shell("applications_down", timeout=None)
+    cluster.shell("etcdctl_on", cluster.first, "del", "--prefix", "/bench/")
+    shrink_etcd(cluster)
     for name in namespaces:
         eventually(120, lambda: expect(not cluster.find(f"/api/v1/namespaces/{name}"),
                                        f"the namespace {name} does not go"))

@@ -8,7 +8,7 @@ import subprocess
 import termios
 import time
 
-from cluster import STATE, Wrong, expect
+from cluster import HAS_INIT, SIZE, STATE, Wrong, expect, on
 from stage import HOME, PLUGIN, load_image
 
 COMMAND_SECONDS = int(os.environ.get("COMMAND_SECONDS", 420))
@@ -40,15 +40,17 @@ def hinted_command(output):
 
 
 class User:
-    def __init__(self, cluster, store, log):
+    def __init__(self, cluster, store, log, name="first"):
+        """All users have the same profile, but each has journals of their own."""
         self.cluster, self.store, self.log = cluster, store, log
-        self.history = []
+        self.name, self.history = name, []
+        self.at_question = None  # is called once, before the next repair is agreed to
         self.kill_at = None  # from 0 to 1: how late in the next repair the program is killed
 
     def environment(self):
         kept = {name: value for name, value in os.environ.items()
                 if name in ("PATH", "KUBECONFIG") or name.endswith("SAN_OPTIONS")}
-        return dict(kept, HOME=HOME, TMPDIR=HOME / "tmp", TERM="dumb",
+        return dict(kept, HOME=HOME, TMPDIR=HOME / "tmp", TERM="dumb", XDG_STATE_HOME=HOME / self.name,
                     AWS_ACCESS_KEY_ID="AKTEST", AWS_SECRET_ACCESS_KEY="SKTEST",
                     AWS_REGION="us-east-1", AWS_ENDPOINT_URL_S3=self.store.endpoint,
                     ETCD_BACKUP_SSH_USER="ops", ETCD_BACKUP_SSH_KEY=os.environ["SSH_KEY"],
@@ -56,6 +58,8 @@ class User:
 
     def type(self, words, kill_after=None):
         """Runs the program and says yes to it.  kill_after: seconds after the first question."""
+        if not HAS_INIT and "--nodes" not in words:
+            words = [*words, "--nodes", self.cluster.nodes_flag()]
         self.log("$ kubectl etcd-backup " + " ".join(words))
         done = Done(words)
         self.history.append(done)
@@ -87,6 +91,10 @@ class User:
             done.output += text
             self.log(text, raw=True)
             if question := QUESTION.search(done.output[-300:]):
+                meanwhile, self.at_question = self.at_question, None
+                if meanwhile:
+                    meanwhile()
+                    end = time.monotonic() + COMMAND_SECONDS
                 os.write(terminal, f"{question[1] or question[2]}\n".encode())
                 done.questions += 1
                 if kill_after is not None and not kills:
@@ -123,6 +131,29 @@ class User:
         time.sleep(10 if machines else 0)
         return bool(machines)
 
+    def remove_causes(self, done):
+        """Those that the program has named.  Returns whether there were any."""
+        named = [cause for cause in self.cluster.causes if done.status and
+                 cause.node in done.output and re.search(cause.words, done.output)]
+        for cause in named:
+            self.log(f"the user removes the cause on {cause.node}: {cause.words}")
+            self.cluster.remove(cause)
+        return bool(named)
+
+    def nothing_was_overlooked(self):
+        expect(not self.cluster.off, f"recover has not noticed: {self.cluster.off} is off")
+        for cause in list(self.cluster.causes):
+            expect(cause.is_bearable or not on(cause.node, f"! {cause.is_there} || echo there"),
+                   f"recover has not noticed on {cause.node}: {cause.words}")
+            self.cluster.remove(cause)
+
+    def restart_kubelets(self, done):
+        """If the hint says so, where a pod does not run."""
+        if "on that node: systemctl restart kubelet" in done.output.rpartition("hint: ")[2]:
+            for node in set(self.cluster.nodes) - self.cluster.off:
+                self.log(on(node, """[ $(pgrep -xc 'etcd|kube-apiserver') = 2 ] ||
+                    { echo the user restarts kubelet; systemctl restart kubelet; }"""), raw=True)
+
     def follow_hint(self, done):
         """Or else waits a little: a machine may still be starting."""
         words = hinted_command(done.output)
@@ -153,18 +184,27 @@ class User:
 
     def recover(self, flags=()):
         """Until it exits with status 0, and no machine is missing."""
+        in_vain = 0
         for _ in range(ATTEMPTS):
             done = self.repair(["recover", *flags])
             if done.status is None:
                 continue
-            if self.switch_on(done):
+            if self.switch_on(done) or self.remove_causes(done):
+                in_vain = 0
                 continue
-            if len(self.cluster.nodes) < 3:
+            if not flags and any(self.complains_of(done, node) for node in self.cluster.moved):
+                flags = ["--nodes", self.cluster.nodes_flag()]
+            elif len(self.cluster.nodes) < SIZE:
                 flags = self.replace_machines(done, flags)
             elif done.status:
+                in_vain = 0 if done.questions else in_vain + 1
+                if in_vain == 3:  # Two minutes have passed.
+                    expect(not self.cluster.causes, "the true cause is not named: " +
+                           ", ".join(cause.words for cause in self.cluster.causes))
+                    self.restart_kubelets(done)
                 self.follow_hint(done)
             else:
-                expect(not self.cluster.off, f"recover has not noticed: {self.cluster.off} is off")
+                self.nothing_was_overlooked()
                 return
         raise Wrong(f"recover has not succeeded in {ATTEMPTS} attempts")
 

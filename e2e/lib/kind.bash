@@ -124,6 +124,18 @@ spec:
 }
 pods_run() { [[ $(k get pods -l "app=$1" --no-headers | grep -c Running) = 3 ]]; }
 
+# fill MB: keys that Kubernetes does not look at, 10 KB each, 100 a transaction
+fill() {
+	docker exec -i "$FIRST_NODE" bash -es "$1" <<'B'
+pki=/etc/kubernetes/pki/etcd etcdctl=/proc/$(pgrep -xo etcd)/root/usr/local/bin/etcdctl
+for ((i = 0; i < $1; i++)); do
+	head -c 780000 /dev/urandom | base64 -w 10400 |
+		awk -v i=$i 'NR == 1 { print "" } { print "put /bench/" i "/" NR, $0 } END { print "\n" }' |
+		$etcdctl --cacert $pki/ca.crt --cert $pki/server.crt --key $pki/server.key txn >/dev/null
+done
+B
+}
+
 # --- harm
 
 # without_etcd NODE SCRIPT: runs it there while etcd has ended, and its manifest is /root/etcd.yaml.

@@ -240,3 +240,13 @@ browse_sleeps() {
 	assert_output --partial etcd.invalid
 	assert [ ! -e "$WORK/no.db" ]
 }
+
+@test "a drill on a rehearsal copy writes no report beside the real cluster's snapshot" {
+	local etcd=/etc/kubernetes/manifests/etcd.yaml
+	in_node cp $etcd "$WORK/etcd.yaml"
+	defer in_node cp "$WORK/etcd.yaml" $etcd
+	in_node sed -i '/^  name: etcd$/d
+		s#^metadata:.*#metadata: {annotations: {etcd-backup/rehearsal: "true"}}#' $etcd
+	run -0 try drill
+	assert_equal "$(find "$WORK" -name '*drill*.json')" ''
+}

@@ -63,6 +63,10 @@ int drill_output_keep(const struct drill *d, struct err *err)
 	scoped(buf) struct buf text = BUF_INIT(DRILL_REPORT_MAX);
 	const char *name = arena_printf(d->plan.arena, "%s" DRILL_REPORT_ENDING, snapshot->name);
 
+	if (!d->settings->no_report && cluster_is_rehearsal(&d->discovery.cluster)) {
+		print_notice("The report is not saved, because this cluster is only a rehearsal.");
+		return 0;
+	}
 	if (d->settings->no_report || d->settings->plan->snapshot->store->version_at ||
 	    (!json_write(drill_report_tree(d->plan.arena, &d->report), false, &text, err) &&
 	     !store_options_open(d->settings->plan->snapshot->store, snapshot->location, -1, &store,

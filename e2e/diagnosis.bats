@@ -99,3 +99,10 @@ zero_wal() {
 	run -1 on_members repair quorum --yes
 	assert_output --regexp 'entries further.*no member can safely go on alone'
 }
+
+@test "a join that has only announced its member is not taken for a lost node" {
+	wait_for 30 "the learner" member 1 member add new --learner \
+		--peer-urls "https://127.0.0.1:$(free_port)"
+	findings
+	assert_json 'length == 1 and (.[0].advice | test("kubeadm join"))'
+}

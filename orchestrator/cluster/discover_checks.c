@@ -74,6 +74,8 @@ static void note_missing(struct discovery *d, const struct etcd_member *m)
 		d->missing[d->missing_count++] = (struct member){
 			.name = arena_strdup(d->arena, m->name[0] ? m->name : m->peer_urls),
 			.peer_url = arena_strdup(d->arena, m->peer_urls),
+			.id = m->id,
+			.learner = m->learner,
 		};
 }
 

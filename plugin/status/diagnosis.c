@@ -652,6 +652,10 @@ static void advise_waiting(struct rules *r, struct finding *f)
 				 "the network.  Only for machines that are gone for good: " US
 				 "recover --without %s",
 				 silent, gone);
+	else if (count_in(r, IS_VOTER) == 1)
+		f->advice = TEXT(r, "%s.  Fix what the evidence or etcd's log on that node names",
+				 sound ? "its data shows no damage, so a restore would not help"
+				       : "it is not known whether the data is sound");
 	else if (count_in(r, STATE(STOPPED)))
 		f->advice = TEXT(r,
 				 "%s.  Nothing that etcd needs was found to be broken: read its "
@@ -681,6 +685,7 @@ static bool find_lost_quorum(struct rules *r)
 	struct finding *f =
 		add_with_members(r, has_lost_data ? FINDING_DATA : FINDING_QUORUM,
 				 has_lost_data ? "no member has intact data in its data directory"
+: members == 1 ? "etcd's only member does not serve"
 					       : "etcd has lost its quorum");
 	EACH_HOST(h, r)
 		add_data_evidence(r, f, h);
@@ -912,7 +917,7 @@ static bool find_unsettled_hosts(struct rules *r)
 					     h->name));
 		add_evidence(r, f, h, joins ? h->why : h->unread);
 		f->advice =
-			joins ? "wait for the tool that is adding it, or promote it with etcdctl"
+			joins ? "wait for the tool that is adding it, such as kubeadm join.  If that has " "failed, use etcdctl member promote or etcdctl member remove"
 			      : "fix what the evidence names: a fault may be hidden behind it";
 		f->may_pass = true;
 	}

@@ -203,6 +203,12 @@ static void add_absent(const struct without_settings *without, const struct memb
 					      "nodes; add it to --nodes, or to --without",
 					      who_lists_it),
 	};
+	if (m->learner && !is_gone && strstr(name, "://")) {
+		struct host_facts *added = &out->hosts[out->count - 1];
+		added->member = MEMBER_JOINING;
+		added->why = arena_printf(arena, "it was added with the ID %llx, and has not started",
+					  (unsigned long long)m->id);
+	}
 }
 
 /* An emptied member knows only itself, and so does the API server on top of it. */

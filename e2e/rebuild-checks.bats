@@ -174,3 +174,12 @@ ship_a_write() {
 	assert_line --regexp "^error: .* not of the kubeconfig's cluster"
 	refute_line --partial replaying
 }
+
+@test "an etcd that is newer than all known ones is not rebuilt" {
+	mkdir -p "$WORK/root$NODE"
+	cp -r "$NODE/etc" "$WORK/root/"
+	cp -r "$NODE/pki" "$WORK/root$NODE/"
+	sed -i 's/etcd:.*/etcd:3.8.0-0/' "$WORK/root/etc/kubernetes/manifests/etcd.yaml"
+	run -1 rebuild --kubeconfig /dev/null --dry-run=client --pki "$WORK/root"
+	assert_line --regexp '^error: cp-1: etcd 3.8.0.* is newer than 3.7'
+}

@@ -1,11 +1,15 @@
 #include "cluster/etcd_versions.h"
 
+#include "snapshot/database_copy.h"
+#include "steps/paths.h"
+
 #include <stdlib.h>
 
 /* Encoded as by version_number(). */
 enum {
 	OLDEST_SUPPORTED = 3005,
 	FIRST_WITH_STORAGE_VERSION = 3006, /* and rejects a database with a newer one */
+	NEWEST_KNOWN = 3007,
 };
 
 /* "3.6.1" as 3006; 0: not a version. */
@@ -30,6 +34,37 @@ int etcd_versions_check_supported(const struct discovery *d, struct err *err)
 		return err_hint(err,
 				"upgrade the cluster first (Kubernetes 1.22 ships etcd 3.5), or "
 				"save and restore manually with the etcdctl from its etcd image");
+	}
+	return 0;
+}
+
+int etcd_versions_check_known(const char *version, struct err *err)
+{
+	if (version_number(version) <= NEWEST_KNOWN)
+		return 0;
+	err_set(err, ERR_UNSAFE,
+		"etcd %s is newer than 3.7, the last whose files this plugin can write", version);
+	return err_hint(err, "upgrade the plugin, or restore a snapshot with that etcd's etcdutl: "
+			     "see \"A newer etcd\" in docs/versions.md");
+}
+
+int etcd_versions_check_writable(const struct discovery *d, const char *of_data, struct err *err)
+{
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		const struct member *m = &d->cluster.members[i];
+		const char *version = m->version;
+		struct bolt_info info;
+		/* A systemd unit has no tag, and a tag may be a version of something else. */
+		if (m->data_dir && !d->hosts[i].answers && version_number(version) / 1000 != 3) {
+			scoped(mem) char *path = path_database(m->data_dir);
+			struct database_file file = { .node = fleet_node(d->fleet, i),
+						      .path = path };
+			version = !d->hosts[i].read || database_file_info(&file, &info, NO_ERR)
+					  ? of_data
+					  : info.storage_version;
+		}
+		if (etcd_versions_check_known(version, err))
+			return err_in(err, "%s", d->hosts[i].node.name);
 	}
 	return 0;
 }

@@ -8,6 +8,15 @@
 /* -1 (UNSAFE): a member runs etcd before 3.5.  For a stopped member, the image tag decides. */
 int etcd_versions_check_supported(const struct discovery *d, struct err *err);
 
+/* -1 (UNSAFE): that etcd is newer than 3.7, so its files may have another format.  NULL passes. */
+int etcd_versions_check_known(const char *version, struct err *err);
+
+/*
+ * The same for every member.  If neither it nor its image tag tells its version, the storage
+ * version of its database does, or else `of_data`, that of the data which it is to get.
+ */
+int etcd_versions_check_writable(const struct discovery *d, const char *of_data, struct err *err);
+
 /*
  * Warns if members run another minor version than `then`, the etcd ("3.5.16") that a snapshot was
  * taken from; NULL: not known.

@@ -1,5 +1,6 @@
 #include "pitr/replay.h"
 
+#include "cluster/etcd_versions.h"
 #include "db/db_trim.h"
 #include "wal/request.h"
 
@@ -38,9 +39,14 @@ static uint64_t disk_for(uint64_t db_size, uint64_t wal_size)
 static int put_base(struct replay *r, struct err *err)
 {
 	struct scratch *s = &r->scratch;
+	char version[SCRATCH_VERSION_SIZE];
 	uint64_t memory;
 
-	if (s->driver->free_memory(s, r->settings.deadline, &memory, err))
+	/* A program that tells no version fails later, with its own words. */
+	if ((!scratch_version(s, SCRATCH_ETCD, "--version", r->settings.deadline, version,
+			      NO_ERR) &&
+	     etcd_versions_check_known(version, err)) ||
+	    s->driver->free_memory(s, r->settings.deadline, &memory, err))
 		return -1;
 	const uint64_t wanted = r->db_size / 2 > ROUND_USUAL ? r->db_size / 2 : ROUND_USUAL;
 	const uint64_t fits = memory / 6 < wanted ? memory / 6 : wanted;

@@ -2,6 +2,7 @@
 #include "plugin/files/files.h"
 
 #include "base/clock.h"
+#include "cluster/etcd_versions.h"
 #include "cluster/member_state.h"
 #include "etcd/membership.h"
 #include "pki/collect.h"
@@ -75,7 +76,8 @@ int files_plan_moves(struct files *f, struct err *err)
 	if (!has_quorum)
 		tree_set_string(arena, own, "restoreOn", cluster_hosts_text(&d->cluster, 0, arena));
 	f->plan.own = own;
-	return 0;
+	/* That restore must not be refused when the files have been changed already. */
+	return has_quorum ? 0 : etcd_versions_check_writable(d, NULL, err);
 }
 
 /* A member that has moved dials the others, and so has a leader before they know where it is. */

@@ -1,5 +1,6 @@
 #include "plugin/run/operation.h"
 
+#include "cluster/etcd_versions.h"
 #include "cluster/job_image.h"
 #include "cluster/member_state.h"
 #include "plugin/archive/archive.h"
@@ -70,6 +71,16 @@ int operation_ask(const struct operation_ctx *c, struct err *err)
 	escape_text(c->view->cluster.name, false, name, sizeof(name));
 	scoped(mem) char *question = mem_printf("Type the cluster's name (%s) to continue", name);
 	return prompt_typed(question, c->view->cluster.name, err);
+}
+
+/* Every run that replaces the cluster's data writes etcd's files. */
+static void check_etcd_version(struct operation_ctx *c)
+{
+	struct err err = ERR_INIT;
+
+	if (etcd_versions_check_writable(c->view, c->plan->snapshot.file.info.storage_version,
+					 &err))
+		preflight_add(&c->checks, "etcd-version", &err);
 }
 
 static void note_ignored_checks(struct operation_ctx *c)
@@ -263,6 +274,8 @@ int operation_run(const struct operation *operation, struct operation_ctx *c, st
 	    (operation->check && !text_same(c->opts->dry_run, "client") &&
 	     operation->check(c, err)))
 		return -1;
+	if (plan && !plan->type.spares_cluster && c->checks.count)
+		check_etcd_version(c);
 	if (plan)
 		note_ignored_checks(c);
 	if (show_plan(operation, c, err))

@@ -49,11 +49,20 @@ int job_image_load(const struct discovery *d, struct buf *archive, struct err *e
 
 int job_image_pass_on(const struct discovery *peers, const struct discovery *d, struct err *err)
 {
+	struct err why = ERR_INIT;
+
 	for (size_t i = 0; i < cluster_host_count(&peers->cluster); i++) {
 		scoped(buf) struct buf archive = BUF_INIT(JOB_IMAGE_MAX);
-		if (peers->hosts[i].has_api && !node_read(fleet_node(peers->fleet, i), ARCHIVE,
-							  deadline_in(LOAD_MS), &archive, NO_ERR))
+		struct node *node = fleet_node(peers->fleet, i);
+		bool found;
+		if (!peers->hosts[i].has_api)
+			continue;
+		if (node_exists(node, ARCHIVE, deadline_in(LOAD_MS), &found, &why) ||
+		    (found && node_read(node, ARCHIVE, deadline_in(LOAD_MS), &archive, &why)))
+			err_in(&why, "cannot get the jobs' image from %s", node->name);
+		else if (found)
 			return job_image_load(d, &archive, err);
 	}
-	return 0;
+	*err = why;
+	return why.code ? -1 : 0;
 }

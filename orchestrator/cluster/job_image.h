@@ -11,5 +11,5 @@ const char *job_image_name(const struct buf *archive, struct arena *arena, struc
 /* Loads it onto all hosts that run an API server, which keep the archive.  -1: as node_run(). */
 int job_image_load(const struct discovery *d, struct buf *archive, struct err *err);
 
-/* Gives the hosts of `d` the archive that one of their peers has kept, if any has. */
+/* Gives the hosts of `d` the archive that a peer has kept, if any.  -1: it cannot be read. */
 int job_image_pass_on(const struct discovery *peers, const struct discovery *d, struct err *err);

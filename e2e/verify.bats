@@ -139,9 +139,6 @@ cramped() {
 		assert_line --regexp '^hash at the end .*not checked'
 		refute_output --partial 'later write'
 	done
-	run -6 plugin verify "$old/etcd/member/snap/db"
-	assert_line --regexp '^hint: .*--skip-hash-check'
-	plugin verify "$old/etcd/member/snap/db" --skip-hash-check
 
 	# The WAL is copied after the database.  It marks an entry as committed with the next one.
 	for path in a b c; do etcdctl del "/registry/pods/ns/$path"; done
@@ -154,4 +151,30 @@ cramped() {
 	dd if=/dev/zero of="$old/etcd/member/snap/db" bs=4096 seek=$page count=1 conv=notrunc
 	run -6 plugin verify "$old"
 	run -6 on_node restore "$old" --dry-run=server
+}
+
+@test "a member's database is not damaged for its lack of a hash, but a snapshot is" {
+	on_node save "$WORK/s.db"
+	truncate -s -32 "$WORK/s.db"
+	run -6 plugin verify "$WORK/s.db"
+	cp "$NODE/etcd-data/member/snap/db" "$WORK/db"
+	run -1 plugin verify "$WORK/db"
+	refute_output --partial DAMAGED
+	assert_line --regexp '^hint: .*--skip-hash-check'
+	plugin verify "$WORK/db" --skip-hash-check
+}
+
+@test "a data directory with a damaged WAL is not intact, but one without a WAL is" {
+	cp -a "$NODE/etcd-data" "$WORK/copy"
+	shred -n 0 -z -s 4K "$WORK"/copy/member/wal/*.wal
+	run -6 --separate-stderr plugin verify "$WORK/copy" -o json
+	assert_json '[.ok, (.checks[] | select(.ok | not).name)] == [false, "WAL"]'
+	rm -r "$WORK/copy/member/wal"
+	plugin verify "$WORK/copy"
+}
+
+@test "an empty database is called so" {
+	install -D /dev/null "$WORK/copy/member/snap/db"
+	run -6 plugin verify "$WORK/copy"
+	assert_line --regexp '^error: .*the database is empty$'
 }

@@ -48,7 +48,9 @@ int bolt_map_open(int fd, uint64_t size, struct bolt_map *out, struct err *err)
 	*out = (struct bolt_map){ 0 };
 	if (fstat(fd, &st))
 		return err_errno(err, ERR_FILE, "cannot read the database");
-	if (st.st_size < 0 || (uint64_t)st.st_size < size || !size || size > SIZE_MAX)
+	if (!size)
+		return err_set(err, ERR_CORRUPT, "the database is empty");
+	if (st.st_size < 0 || (uint64_t)st.st_size < size || size > SIZE_MAX)
 		return err_set(err, ERR_CORRUPT, "the database has %lld bytes, expected %llu",
 			       (long long)st.st_size, (unsigned long long)size);
 	data = mapped_file_open(fd, (size_t)size);

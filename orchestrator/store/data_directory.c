@@ -1,6 +1,5 @@
 #include "store/data_directory.h"
 
-#include "base/log.h"
 #include "wal/reader.h"
 #include "wal/request.h"
 
@@ -29,24 +28,18 @@ static bool any_write(void *arg, const struct wal_write *write)
 	return true;
 }
 
-void data_directory_warn_of_wal(const char *member, uint64_t consistent_index)
+int data_directory_read_wal(const char *member, uint64_t after, uint64_t *writes, struct err *err)
 {
 	scoped(mem) char *directory = mem_printf("%s/wal", member);
-	struct err err = ERR_INIT;
-	struct wal_reader *reader = wal_reader_open(NULL, directory, &err);
+	scoped(wal_reader) struct wal_reader *reader = wal_reader_open(NULL, directory, err);
 	struct wal_entry entry;
-	unsigned long long writes = 0;
+	int got = -1;
 
+	*writes = 0;
 	if (reader) {
-		reader->source.seek(&reader->source, consistent_index + 1);
-		while (reader->source.next(&reader->source, &entry, &err) > 0)
-			writes += wal_entry_writes(&entry, any_write, NULL);
-		reader->source.free(&reader->source);
+		reader->source.seek(&reader->source, after + 1);
+		while ((got = reader->source.next(&reader->source, &entry, err)) > 0)
+			*writes += wal_entry_writes(&entry, any_write, NULL);
 	}
-	if (writes)
-		log_warning("only the database is used: %s has %llu later write%s", directory,
-			    writes, writes == 1 ? "" : "s");
-	else if (err.code && err.cause != CAUSE_MISSING)
-		log_warning("only the database is used, and its WAL may have later writes: %s",
-			    err.text);
+	return got && err->cause == CAUSE_MISSING ? (*err = ERR_INIT, 0) : got;
 }

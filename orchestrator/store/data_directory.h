@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "base/err.h"
 #include "base/mem.h"
 
 #include <stdint.h>
@@ -15,5 +16,5 @@
  */
 const char *data_directory_find(struct arena *arena, const char *path);
 
-/* Warns if the WAL in `member` has committed writes after that index, or cannot be read. */
-void data_directory_warn_of_wal(const char *member, uint64_t consistent_index);
+/* Counts the committed writes after that index, if `member` has a WAL.  -1: CORRUPT, FILE. */
+int data_directory_read_wal(const char *member, uint64_t after, uint64_t *writes, struct err *err);

@@ -338,6 +338,8 @@ static int open_data_directory(const struct snapshot_settings *settings, const c
 			       const char *member, struct snapshot *out, struct err *err)
 {
 	scoped(mem) char *whole = realpath(path, NULL);
+	struct err why = ERR_INIT;
+	uint64_t writes;
 
 	if (!whole)
 		return err_errno(err, ERR_FILE, "cannot open %s", path);
@@ -348,7 +350,13 @@ static int open_data_directory(const struct snapshot_settings *settings, const c
 	if (decompress_snapshot(NULL, arena_printf(out->arena, "%s/snap/db", member),
 				settings->keys, out, err))
 		return -1;
-	data_directory_warn_of_wal(member, out->file.info.consistent_index);
+	if (data_directory_read_wal(member, out->file.info.consistent_index, &writes, &why) &&
+	    !writes)
+		log_warning("only the database is used, and its WAL may have later writes: %s",
+			    why.text);
+	else if (writes)
+		log_warning("only the database is used: %s/wal has %llu later write%s", member,
+			    (unsigned long long)writes, writes == 1 ? "" : "s");
 	return 0;
 }
 

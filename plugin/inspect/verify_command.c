@@ -5,7 +5,11 @@
 #include "pki/verify_pki.h"
 #include "plugin/cli/options.h"
 #include "plugin/inspect/inspect_print.h"
+#include "store/data_directory.h"
 #include "store/verify.h"
+
+#include <fcntl.h>
+#include <unistd.h>
 
 /* The control plane's files, if the metadata names any. */
 static int verify_pki_beside(const struct options *opts, const struct snapshot *snapshot,
@@ -33,6 +37,30 @@ static int verify_wal_beside(const struct options *opts, const struct snapshot *
 	return verify_wal(v, store, &snapshot->metadata, &opts->keys, err);
 }
 
+/* Other commands use only the database of a data directory, but the verdict is about all of it. */
+static int verify_own_wal(const struct snapshot *snapshot, struct verification *v, struct err *err)
+{
+	const char *member = data_directory_find(v->arena, snapshot->shown);
+	uint64_t writes;
+
+	if (!member ||
+	    !data_directory_read_wal(member, snapshot->file.info.consistent_index, &writes, err))
+		return 0;
+	verify_add(v, false, "WAL", "%s", err->text);
+	return err_hint(err, "the database can be restored, but may lack the last writes");
+}
+
+/* A copy of member/snap/db has never had a hash, so that is no sign of damage. */
+static bool is_bare_database(const struct snapshot *snapshot)
+{
+	scoped(fd) int fd = open(snapshot->shown, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	const off_t size =
+		snapshot->plain_file && !snapshot->has_metadata ? lseek(fd, 0, SEEK_END) : 0;
+	scoped(bolt_map) struct bolt_map map = { 0 };
+
+	return size > 0 && size % 512 == 0 && !bolt_map_open(fd, (uint64_t)size, &map, NO_ERR);
+}
+
 /* Without the nodes there is no CA to compare with. */
 static void add_signature(const struct snapshot *snapshot, struct verification *v)
 {
@@ -56,6 +84,8 @@ static int verify_named(const struct options *opts, struct verification *v, stru
 
 	progress_line(&progress, "reading %s", opts->args[0]);
 	if (snapshot_open_unhashed(&opts->snapshot, opts->args[0], &snapshot, err)) {
+		if (is_bare_database(&snapshot))
+			err->code = ERR_CONFIG;
 		verify_add(v, false, "stored object", "%s", err->text);
 		return -1;
 	}
@@ -64,7 +94,7 @@ static int verify_named(const struct options *opts, struct verification *v, stru
 	if (verify_snapshot(v, &snapshot, NULL, NULL, err))
 		return -1;
 	add_signature(&snapshot, v);
-	if (verify_pki_beside(opts, &snapshot, v, err))
+	if (verify_own_wal(&snapshot, v, err) || verify_pki_beside(opts, &snapshot, v, err))
 		return -1;
 	if (opts->wal != CHOICE_TRUE)
 		return 0;

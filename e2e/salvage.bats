@@ -108,3 +108,20 @@ try_seeds() {
 	run -1 plugin repair database --nodes cp-1=127.0.0.1 --yes
 	assert_line --partial 'a salvage is the last resort'
 }
+
+@test "a --from that would not be used is refused" {
+	run -2 plugin repair database "$NODE/etcd-data" "$WORK/s.db" --from "$SHARED/odl.db"
+	assert_line --partial 'use --snapshot'
+	run -2 plugin repair database --nodes cp-1=127.0.0.1 --yes --from "$SHARED/odl.db"
+	assert_line --partial 'use --snapshot'
+	run -2 plugin repair database "$NODE/etcd-data" "$WORK/s.db" --from "$SHARED"
+	assert_line --partial '--snapshot latest'
+	ETCD_BACKUP_STORE=$WORK/none plugin repair database "$NODE/etcd-data" "$WORK/s.db"
+}
+
+@test "the doubtful objects are listed by name" {
+	install -D /dev/null "$WORK/copy/member/snap/db"
+	run -3 plugin repair database "$WORK/copy" "$WORK/s.db" --snapshot "$SHARED/old.db" -o wide
+	grep -oP '/registry/.*(?=, from the snapshot)' <<<"$output" >"$WORK/names"
+	LC_ALL=C sort -c "$WORK/names"
+}

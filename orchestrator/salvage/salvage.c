@@ -130,11 +130,20 @@ static enum salvage_verdict judge_key(const struct salvage *s, struct salvaged_k
 	return holds[key->premise] && !s->has_alarm ? SALVAGE_CERTAIN : SALVAGE_DOUBTFUL;
 }
 
+static int compare_names(const void *left, const void *right)
+{
+	const struct salvaged_key *const *a = left, *const *b = right;
+
+	return bolt_compare((*a)->name, (*b)->name);
+}
+
 void salvage_judge(struct salvage *s)
 {
 	static const char *const sources[] = { "the tree", "the WAL",
 					       "a page that nothing vouches for", "the snapshot" };
-	struct salvaged_key *key;
+	struct salvaged_key *key,
+		**doubtful = arena_alloc(s->arena, (s->keys.count + 1) * sizeof(void *));
+	size_t count = 0;
 
 	spans_sort(&s->known);
 	const uint64_t known_from = s->lacks_end || !s->known.list
@@ -147,9 +156,12 @@ void salvage_judge(struct salvage *s)
 		key->verdict = judge_key(s, key, known_from);
 		s->counts[key->verdict]++;
 		if (key->verdict == SALVAGE_DOUBTFUL)
-			tree_addf(s->arena, s->doubtful, "%s, from %s",
-				  bolt_strdup(s->arena, key->name), sources[key->source]);
+			doubtful[count++] = key;
 	}
+	qsort(doubtful, count, sizeof(void *), compare_names);
+	for (size_t i = 0; i < count; i++)
+		tree_addf(s->arena, s->doubtful, "%s, from %s",
+			  bolt_strdup(s->arena, doubtful[i]->name), sources[doubtful[i]->source]);
 	s->is_complete = !s->lacks_end && !s->holes->first && !s->doubtful->first &&
 			 !s->counts[SALVAGE_EARLIER] && s->settings;
 }

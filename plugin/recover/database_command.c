@@ -56,10 +56,7 @@ static int salvage_all(const struct options *opts, struct job *job, uint64_t tim
 {
 	struct live_database *old = &job->snapshot;
 	const char *name = job->names[job->count] = opts->history.snapshot;
-	struct stat st;
 
-	if (opts->store.from && !stat(opts->store.from, &st) && S_ISREG(st.st_mode))
-		return err_set(err, ERR_USAGE, "--from takes a store; for a file, use --snapshot");
 	if (name && (snapshot_open(&opts->snapshot, name, &old->snapshot, err) ||
 		     live_database_read(&old->snapshot.file, old, err)))
 		return -1;
@@ -320,7 +317,15 @@ static int cmd_database(const struct options *opts, struct err *err)
 	scoped(discovery) struct discovery view = { .use_earlier_nodes = true };
 	scoped(plan) struct plan plan = { .arena = NULL };
 	scoped(job) struct job job = { salvage_new(), .snapshot = LIVE_DATABASE_INIT };
+	const char *from = opts->store.by_default ? NULL : opts->store.from;
+	struct stat st;
 
+	if (from && !strstr(from, "://") && (stat(from, &st) || !S_ISDIR(st.st_mode)))
+		return err_set(err, ERR_USAGE, "%s is not a store; for a file, use --snapshot",
+			       from);
+	if (from && opts->arg_count && !opts->history.snapshot)
+		return err_set(err, ERR_USAGE,
+			       "--from needs a snapshot, such as --snapshot latest");
 	if (opts->arg_count)
 		return salvage_directory(opts, &job, err);
 	return operation_run(&salvage_operation,

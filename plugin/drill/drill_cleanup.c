@@ -97,7 +97,7 @@ static int remove_run(const struct drill_settings *settings, const char *run, co
 {
 	scoped(discovery) struct discovery discovery = { .named_nodes = where };
 	scoped(plan) struct plan plan = { .arena = NULL };
-	struct playbook book;
+	struct operation_ctx c = { .view = &discovery, .plan = &plan };
 	struct earlier_run earlier;
 	const struct run_settings undo = { .plan = settings->plan,
 					   .print = settings->print,
@@ -108,9 +108,9 @@ static int remove_run(const struct drill_settings *settings, const char *run, co
 	print_notice("Drill %s is dead: removing what it left.", run);
 	int failed = find_run(settings->plan, run, &plan, &discovery, &earlier, err) ||
 		     check_is_drill(&earlier, err) ||
-		     find_run_context(&undo, &plan, &discovery, &earlier, &book, err) ||
+		     find_run_context(&undo, &plan, &discovery, &earlier, &c.book, err) ||
 		     check_own_steps(&plan, &earlier, err) ||
-		     run_playbook(&undo, &plan, &discovery, &book, RUN_UNDO, err);
+		     run_playbook(&undo, &c, RUN_UNDO, err);
 	/* Ctrl-C does not stop an undo, but nothing may start after it */
 	if (!failed && fleet_cancelled(discovery.fleet))
 		return err_set(err, ERR_CANCELLED, "interrupted after cleaning up drill %s", run);

@@ -257,14 +257,6 @@ int operation_finish(struct operation_ctx *c, int status, struct err *err)
 	return status;
 }
 
-static int apply_playbook(struct operation_ctx *c, enum run_kind how, struct err *err)
-{
-	const int status = run_playbook(&c->opts->run, c->plan, c->view, &c->book, how, err);
-	const bool is_done = how != RUN_UNDO && (!status || status == err_status(ERR_ALARM));
-
-	return is_done ? operation_finish(c, status, err) : status;
-}
-
 int operation_run(const struct operation *operation, struct operation_ctx *c, struct err *err)
 {
 	struct plan *plan = c->plan;
@@ -299,7 +291,7 @@ int operation_run(const struct operation *operation, struct operation_ctx *c, st
 	if (!plan)
 		return apply_locked(operation, c, premises, err);
 	plan->premises = premises; /* the playbook checks them when its first steps have locked */
-	return apply_playbook(c, RUN_PLAYBOOK, err);
+	return run_playbook(&c->opts->run, c, RUN_PLAYBOOK, err);
 }
 
 int operation_resume(struct operation_ctx *c, const struct earlier_run *earlier, enum run_kind how,
@@ -308,5 +300,5 @@ int operation_resume(struct operation_ctx *c, const struct earlier_run *earlier,
 	run_playbook_say_quorum(c->plan, c->view);
 	if (operation_ask(c, err) || earlier_run_check_unchanged(c->view, earlier, err))
 		return -1;
-	return apply_playbook(c, how, err);
+	return run_playbook(&c->opts->run, c, how, err);
 }

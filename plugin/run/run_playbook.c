@@ -5,6 +5,8 @@
 #include "plugin/run/operation.h"
 #include "plugin/run/report/report.h"
 
+#include <unistd.h>
+
 enum { CHECKS_VALID_MS = 60 * 1000 };
 /*
  * A load balancer lets an API server in after some good checks, and a quick run has ended by then.
@@ -313,10 +315,28 @@ static int check_premises(void *arg, struct err *err)
 	return plan->peers ? premises_check(plan->peer_premises, plan->ctx.run, err) : 0;
 }
 
-static int play_and_report(const struct run_settings *settings, struct plan *plan,
-			   const struct discovery *discovery, const struct playbook *book,
-			   enum run_kind how, struct err *err)
+/* The user may end the program in what follows the steps, so the report cannot wait for that. */
+static int report_and_finish(const char *path, struct operation_ctx *c, struct report *report,
+			     struct err *err)
 {
+	const bool is_written = path && report_file_end(path, report_tree(c->plan->arena, report));
+
+	if (report->undo || (report->status && report->status != err_status(ERR_ALARM)))
+		return report->status;
+	const int status = operation_finish(c, report->status, err);
+	if (status != report->status && is_written) {
+		report->status = status < 0 ? err_status(err->code) : status;
+		unlink(path);
+		report_file_end(path, report_tree(c->plan->arena, report));
+	}
+	return status;
+}
+
+static int play_and_report(const struct run_settings *settings, struct operation_ctx *c,
+			   const struct playbook *book, enum run_kind how, struct err *err)
+{
+	const struct discovery *discovery = c->view;
+	struct plan *plan = c->plan;
 	struct progress progress;
 	struct report report = { .ctx = &plan->ctx,
 				 .snapshot = &plan->snapshot,
@@ -364,13 +384,11 @@ static int play_and_report(const struct run_settings *settings, struct plan *pla
 	report.outcome = outcome;
 	report.ended = now_ms() - progress.began;
 	report.status = final_status(&plan->ctx, outcome, how, err);
-	report.journal = journal_path(journal);
+	report.journal = arena_strdup(plan->arena, journal_path(journal));
 	conclude_run(settings, plan, discovery, how == RUN_FINISH || progress.committed, unready,
 		     &report);
-	if (settings->report)
-		report_file_end(settings->report, report_tree(plan->arena, &report));
 	journal_free(journal);
-	return report.status;
+	return report_and_finish(settings->report, c, &report, err);
 }
 
 /* The checks at its start were played before the plan was shown: they are not repeated so soon. */
@@ -387,17 +405,16 @@ static int read_book_when_down(struct plan *plan, struct playbook *book, struct 
 	return 0;
 }
 
-int run_playbook(const struct run_settings *settings, struct plan *plan,
-		 const struct discovery *discovery, const struct playbook *book, enum run_kind how,
+int run_playbook(const struct run_settings *settings, struct operation_ctx *c, enum run_kind how,
 		 struct err *err)
 {
-	struct play_ctx *ctx = &plan->ctx;
-	struct playbook played = *book;
+	struct play_ctx *ctx = &c->plan->ctx;
+	struct playbook played = c->book;
 
 	/* The quorum may have returned since the plan.  In a new run, the premises show that. */
 	if (how != RUN_PLAYBOOK)
-		ctx->cluster_down = ctx->cluster_down && discover_is_still_down(discovery);
-	if (ctx->cluster_down && read_book_when_down(plan, &played, err))
+		ctx->cluster_down = ctx->cluster_down && discover_is_still_down(c->view);
+	if (ctx->cluster_down && read_book_when_down(c->plan, &played, err))
 		return -1;
-	return play_and_report(settings, plan, discovery, &played, how, err);
+	return play_and_report(settings, c, &played, how, err);
 }

@@ -8,6 +8,8 @@
 #include "plugin/restore/plan.h"
 #include "run/earlier_run.h"
 
+struct operation_ctx;
+
 struct run_settings {
 	const struct plan_settings *plan;
 	const struct print_settings *print;
@@ -28,11 +30,10 @@ int run_playbook_checks(struct play_ctx *ctx, const struct discovery *discovery,
 			const struct playbook *book, struct err *err);
 
 /*
- * Plays it, says how it ended, and writes the report of --report.  Returns the exit status, or -1
- * when that is err's.
+ * Plays it, says how it ended, writes the report of --report, and goes on to operation_finish().
+ * Returns the exit status, or -1 when that is err's.
  */
-int run_playbook(const struct run_settings *settings, struct plan *plan,
-		 const struct discovery *discovery, const struct playbook *book, enum run_kind how,
+int run_playbook(const struct run_settings *settings, struct operation_ctx *c, enum run_kind how,
 		 struct err *err);
 
 /*

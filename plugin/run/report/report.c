@@ -40,7 +40,8 @@ static const char *outcome_text(struct arena *arena, const struct report *r)
 	if (ctx->quorum_lost && (r->outcome == PLAY_DONE || r->outcome == PLAY_UNDONE))
 		return "The run ended on the remaining nodes, but they have no quorum: etcd is not "
 		       "serving.";
-	if (play_note_error(ctx) && (r->outcome == PLAY_DONE || r->outcome == PLAY_UNDONE))
+	if (r->outcome == PLAY_DONE ? r->status || play_note_error(ctx)
+				    : r->outcome == PLAY_UNDONE && play_note_error(ctx))
 		return r->outcome == PLAY_DONE
 			       ? "The data is in place, but the cluster needs your attention."
 			       : "All changes were undone, but the cluster is not as it was.";

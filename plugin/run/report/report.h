@@ -73,5 +73,5 @@ int report_file_check(const char *path, struct err *err);
 /* Writes FILE.part (mode 0600), then renames it.  Never replaces a file.  -1: FILE, BUG. */
 int report_file_write(const char *path, const struct tree *report, struct err *err);
 
-/* Writes the report and prints its path.  A failure is only a warning, since the run is over. */
-void report_file_end(const char *path, const struct tree *report);
+/* Writes the report and prints its path.  False: it has only warned, since the run is over. */
+bool report_file_end(const char *path, const struct tree *report);

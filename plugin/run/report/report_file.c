@@ -64,7 +64,7 @@ int report_file_write(const char *path, const struct tree *report, struct err *e
 	return -1;
 }
 
-void report_file_end(const char *path, const struct tree *report)
+bool report_file_end(const char *path, const struct tree *report)
 {
 	struct err err = ERR_INIT;
 
@@ -72,4 +72,5 @@ void report_file_end(const char *path, const struct tree *report)
 		print_warning("the report was not written: %s", err.text);
 	else
 		print_notice("Report: %s", path);
+	return !err.code;
 }

@@ -1,0 +1,27 @@
+# What a restore says at its end.  Its steps are left out.  No etcd is started on damaged files.
+
+load lib/test
+load servers/node
+
+NO_STEPS=plain/test/e2e/programs/run/no_steps
+RUN=20200101t000000-aaaa
+
+setup_file() { need_built $NO_STEPS; }
+
+setup() {
+	node_start
+	node_restorable
+}
+
+restore() {
+	rm -rf "$XDG_STATE_HOME" # with the journal of that run
+	PLUGIN=$BUILD/$NO_STEPS on_node restore $RUN --yes "$@"
+}
+
+@test "the report has the exit status of the command, also if that fails after the last step" {
+	run -0 restore --report "$WORK/good.json"
+	assert_json '.exitStatus == 0 and .error == null' "$WORK/good.json"
+	ALARM='no pod is ready' run -3 restore --report "$WORK/bad.json"
+	assert_json '.exitStatus == 3 and .error.text == "no pod is ready"' "$WORK/bad.json"
+	assert_json '.outcome == "done" and (.outcomeText | test("attention"))' "$WORK/bad.json"
+}

@@ -25,3 +25,24 @@ restore() {
 	assert_json '.exitStatus == 3 and .error.text == "no pod is ready"' "$WORK/bad.json"
 	assert_json '.outcome == "done" and (.outcomeText | test("attention"))' "$WORK/bad.json"
 }
+
+@test "a rollback is offered after an outage, but not to a damaged database" {
+	local old=$NODE/etcd-data/.before-$RUN page
+	etcdctl put /registry/pods/ns/p x
+	etcd_fill 3 # so that the page of that key is not needed to read the revision
+	etcdctl put /registry/pods/ns/q x
+	etcd_fill 3
+	etcdctl defrag # commits the database
+	etcd_stop
+	mkdir "$old"
+	cp -r "$NODE/etcd-data/member" "$old"
+	run -0 restore
+	assert_line --partial "etcd-backup rollback $RUN"
+
+	page=$(($(grep -abo /registry/pods/ns/p "$old/member/snap/db" | cut -d : -f 1) / 4096))
+	dd if=/dev/zero of="$old/member/snap/db" bs=4096 seek=$page count=1 conv=notrunc
+	run -0 restore --report "$WORK/report.json"
+	refute_output --partial 'etcd-backup rollback'
+	assert_line --partial 'cannot be undone'
+	assert_json '.next | test("rollback") | not' "$WORK/report.json"
+}

@@ -193,6 +193,14 @@ static int copy_complete(struct kept_data *kept, struct snapshot *out, struct er
 		       kept->run);
 }
 
+int kept_data_check(const struct discovery *view, const char *run, struct err *err)
+{
+	scoped(snapshot) struct snapshot copy = { .file.fd = -1 };
+	struct kept_data kept;
+
+	return kept_data_find(view, run, &kept, err) ? -1 : copy_complete(&kept, &copy, err);
+}
+
 int kept_data_snapshot(const struct discovery *view, const char *run,
 		       const struct scratch_settings *settings, struct snapshot *out,
 		       struct err *err)

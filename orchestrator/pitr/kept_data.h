@@ -41,6 +41,9 @@ int kept_data_entries(const struct kept_data *kept, uint64_t after,
 		      int (*each)(void *arg, const struct wal_entry *entry, struct err *err),
 		      void *arg, struct err *err);
 
+/* Reads the kept data as a rollback does.  -1: CORRUPT (it is of no use), or a node's error. */
+int kept_data_check(const struct discovery *view, const char *run, struct err *err);
+
 /*
  * Makes a snapshot of all that the run has kept, without metadata.  If the database lacks writes, a
  * scratch etcd applies them.  Always release *out.  -1: as above, or as replay_end().

@@ -17,8 +17,7 @@ static int place_drill(struct cluster *cluster, const struct play_ctx *ctx, stru
 static const struct run_type types[] = {
 	{ "restore", .done = "restored" },
 	{ "rollback", .steps_of = "restore", .done = "rolled back" },
-	{ "repair-database", .steps_of = "restore", .done = "restored the salvaged data on",
-	  .replaces_damage = true },
+	{ "repair-database", .steps_of = "restore", .done = "restored the salvaged data on" },
 	{ "rebuild", .on_blank_hosts = true, .done = "rebuilt",
 	  .undone = "the hosts are blank again",
 	  .next = "Save a new snapshot now: the saved files name the old hosts." },

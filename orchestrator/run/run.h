@@ -12,7 +12,6 @@ struct run_type {
 	const char *steps_of; /* the playbook that it plays, if it has none of its own name */
 	bool spares_cluster;  /* the cluster keeps its data and its id */
 	bool on_blank_hosts;  /* there is no old data to lose, or to keep */
-	bool replaces_damage; /* etcd does not start on the old data */
 	bool always_undone;   /* if it stops half-way, it cannot be finished */
 	bool never_undone;    /* it can only be finished */
 

@@ -220,8 +220,7 @@ bool plan_can_roll_back(const struct plan *plan)
 	for (size_t i = 0; i < here->count; i++)
 		voters[i] = plan->nodes[i].voters_before;
 	return !plan->left_out.count && !plan->ctx.survivor && !plan->type.on_blank_hosts &&
-	       !plan->type.spares_cluster && !plan->type.replaces_damage &&
-	       cluster_has_all_voters(here, voters);
+	       !plan->type.spares_cluster && cluster_has_all_voters(here, voters);
 }
 
 const char *plan_resume_command(const struct plan *plan)

@@ -1,5 +1,6 @@
 #include "plugin/run/run_playbook.h"
 
+#include "pitr/kept_data.h"
 #include "plugin/cli/progress.h"
 #include "plugin/cli/prompt.h"
 #include "plugin/run/operation.h"
@@ -75,12 +76,18 @@ void run_playbook_say_quorum(const struct plan *plan, const struct discovery *di
 			     plan_restore_command(plan));
 }
 
-/* A restore often replaces damaged data.  Never offer a rollback that would be refused. */
-static bool check_rollback(const struct plan *plan, struct fleet *fleet)
+/*
+ * A restore often replaces damaged data.  Never offer a rollback that would be refused.  Its pages
+ * are read only if etcd was not seen to serve it.
+ */
+static bool check_rollback(const struct plan *plan, const struct discovery *view, bool has_served)
 {
 	struct err why = ERR_INIT;
 
-	if (!plan_check_old_data(plan, plan->ctx.run, fleet, &why) || why.code != ERR_UNSAFE)
+	if (plan_check_old_data(plan, plan->ctx.run, view->fleet, &why)
+		    ? why.code != ERR_UNSAFE
+		    : has_served || !kept_data_check(view, plan->ctx.run, &why) ||
+			      why.code != ERR_CORRUPT)
 		return true;
 	print_notice("This %s cannot be undone: not every node had usable data before it.",
 		     plan->ctx.playbook);
@@ -274,7 +281,10 @@ static void conclude_run(const struct run_settings *settings, struct plan *plan,
 		plan->operation->end(settings->plan, plan, discovery);
 	bool can_roll_back = plan_can_roll_back(plan);
 	if (can_roll_back && (outcome == PLAY_DONE || (committed && err->code == ERR_KUBE)))
-		can_roll_back = check_rollback(plan, discovery->fleet);
+		can_roll_back = check_rollback(plan, discovery,
+					       !plan->ctx.cluster_down && !report->earlier);
+	else if (plan->ctx.cluster_down) /* the old data is in doubt, and was not checked */
+		can_roll_back = false;
 	if (unready) {
 		report->next = unready_advice(plan);
 		print_notice("The run was finished anyway.  %s", report->next);

@@ -48,13 +48,19 @@ void node_ssh_release(struct node *node)
 	(void)node;
 }
 
-/* This replaces kept_data.c: fake nodes have no real database, so a rollback gets only so far. */
+/* These replace kept_data.c: fake nodes have no real database, so a rollback gets only so far. */
 int kept_data_snapshot(const struct discovery *view, const char *run,
 		       const struct scratch_settings *settings, struct snapshot *out,
 		       struct err *err)
 {
 	(void)view, (void)run, (void)settings, (void)out;
 	return err_set(err, ERR_BUG, "the old data is asked for");
+}
+
+int kept_data_check(const struct discovery *view, const char *run, struct err *err)
+{
+	(void)view, (void)run, (void)err;
+	return 0;
 }
 
 /* As kubeadm writes them, for discover(). */

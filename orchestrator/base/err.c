@@ -1,18 +1,16 @@
 /* Long texts are truncated at the end, because the start names the node and the step. */
 #include "base/err.h"
 
+#include "base/format.h"
+
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 int err_set(struct err *err, enum err_code code, const char *fmt, ...)
 {
-	va_list ap;
 	char text[sizeof(err->text)];
 
-	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
+	FORMAT_ARGUMENTS(text, fmt);
 	err->code = code;
 	err->cause = CAUSE_NONE;
 	err->lasts = false;
@@ -24,12 +22,9 @@ int err_set(struct err *err, enum err_code code, const char *fmt, ...)
 int err_errno(struct err *err, enum err_code code, const char *fmt, ...)
 {
 	int saved = errno;
-	va_list ap;
 	char text[sizeof(err->text)];
 
-	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
+	FORMAT_ARGUMENTS(text, fmt);
 	return err_set(err, code, "%s: %s", text, strerror(saved));
 }
 
@@ -80,12 +75,9 @@ int err_add_last_line(struct err *err, const char *log)
 
 int err_hint(struct err *err, const char *fmt, ...)
 {
-	va_list ap;
 	char text[sizeof(err->hint)];
 
-	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
+	FORMAT_ARGUMENTS(text, fmt);
 	memcpy(err->hint, text, sizeof(text));
 	return -1;
 }

@@ -1,13 +1,12 @@
 /* The sink is set before the first thread starts, and only read after that. */
 #include "base/log.h"
 
+#include "base/format.h"
 #include "base/mem.h"
 
 #include "base/crc32c.h"
 
-#include <stdarg.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <string.h>
 
 static struct {
@@ -24,13 +23,10 @@ void log_to(log_sink *sink, int max_level)
 void log_at(int level, const char *fmt, ...)
 {
 	char line[4096];
-	va_list ap;
 
 	if (!the_log.sink || level > the_log.max_level)
 		return;
-	va_start(ap, fmt);
-	vsnprintf(line, sizeof(line), fmt, ap);
-	va_end(ap);
+	FORMAT_ARGUMENTS(line, fmt);
 	the_log.sink(level, line);
 }
 
@@ -38,11 +34,8 @@ void log_warning_once(const char *fmt, ...)
 {
 	static _Atomic uint32_t given[16]; /* their checksums; 0: a free place */
 	char line[4096];
-	va_list ap;
 
-	va_start(ap, fmt);
-	vsnprintf(line, sizeof(line), fmt, ap);
-	va_end(ap);
+	FORMAT_ARGUMENTS(line, fmt);
 	const uint32_t sum = crc32c(0, line, strlen(line)) | 1;
 	for (size_t i = 0; i < LENGTH(given); i++) {
 		uint32_t there = 0;

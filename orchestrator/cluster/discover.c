@@ -4,6 +4,7 @@
  */
 #include "cluster/discover.h"
 
+#include "base/format.h"
 #include "cluster/cluster_uid.h"
 #include "cluster/discover_parts.h"
 #include "cluster/etcd_versions.h"
@@ -12,8 +13,6 @@
 #include "etcd/etcd_names.h"
 #include "kube/kube_api.h"
 #include "node/node_local.h"
-
-#include <stdio.h>
 
 enum { MEMBER_MS = 5 * 1000, AGAIN_MS = 1000 };
 
@@ -471,11 +470,8 @@ uint64_t discover_newest_revision(const struct discovery *d)
 void discover_warn(struct discovery *d, const char *fmt, ...)
 {
 	char text[1024];
-	va_list ap;
 
-	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
+	FORMAT_ARGUMENTS(text, fmt);
 	for (size_t i = 0; i < d->warning_count; i++)
 		if (strcmp(d->warnings[i], text) == 0)
 			return;

@@ -1,5 +1,6 @@
 #include "store/open_snapshot.h"
 
+#include "base/format.h"
 #include "base/suggest.h"
 #include "snapshot/decode.h"
 #include "snapshot/hash_stage.h"
@@ -10,7 +11,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -291,11 +291,8 @@ __attribute__((format(printf, 3, 4))) static int
 err_metadata_mismatch(const struct snapshot *s, struct err *err, const char *fmt, ...)
 {
 	char message[300];
-	va_list ap;
 
-	va_start(ap, fmt);
-	vsnprintf(message, sizeof(message), fmt, ap);
-	va_end(ap);
+	FORMAT_ARGUMENTS(message, fmt);
 	err_set(err, ERR_CORRUPT, "%s: %s: the snapshot or its metadata was replaced or damaged",
 		s->shown, message);
 	return err_hint(

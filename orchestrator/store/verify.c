@@ -1,22 +1,18 @@
 #include "store/verify.h"
 
+#include "base/format.h"
 #include "snapshot/decode.h"
 #include "snapshot/hash_stage.h"
-
-#include <stdio.h>
 
 enum { WORDS_SIZE = 1024 };
 
 void verify_add(struct verification *v, bool ok, const char *name, const char *fmt, ...)
 {
 	char message[WORDS_SIZE];
-	va_list ap;
 
 	if (v->count == VERIFY_CHECKS_MAX)
 		return;
-	va_start(ap, fmt);
-	vsnprintf(message, sizeof(message), fmt, ap);
-	va_end(ap);
+	FORMAT_ARGUMENTS(message, fmt);
 	v->checks[v->count++] = (struct verify_check){ name, ok, arena_strdup(v->arena, message) };
 }
 

@@ -1,6 +1,7 @@
 /* The only writer to stdout. */
 #include "plugin/cli/output.h"
 
+#include "base/format.h"
 #include "base/json.h"
 #include "base/yaml.h"
 
@@ -234,11 +235,8 @@ void print_notice(const char *fmt, ...)
 void print_warning(const char *fmt, ...)
 {
 	char text[LINE_SIZE];
-	va_list ap;
 
-	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
+	FORMAT_ARGUMENTS(text, fmt);
 	print_notice("warning: %s", text);
 }
 

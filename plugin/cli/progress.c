@@ -1,10 +1,9 @@
 /* Prints what is being done, each line with a UTC timestamp, which suits the log of a job. */
 #include "plugin/cli/progress.h"
 
+#include "base/format.h"
 #include "base/log.h"
 #include "plugin/cli/output.h"
-
-#include <stdio.h>
 
 enum { SLOW_NODE_MS = 10 * 1000 };
 
@@ -16,13 +15,10 @@ void progress_begin(struct progress *progress, struct arena *arena, bool quiet)
 void progress_line(const struct progress *progress, const char *fmt, ...)
 {
 	char line[1024];
-	va_list ap;
 
 	if (progress->quiet)
 		return;
-	va_start(ap, fmt);
-	vsnprintf(line, sizeof(line), fmt, ap);
-	va_end(ap);
+	FORMAT_ARGUMENTS(line, fmt);
 	print_log(LOG_PROGRESS, line);
 }
 

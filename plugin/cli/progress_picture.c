@@ -9,9 +9,9 @@
  */
 #include "plugin/cli/progress.h"
 
+#include "base/format.h"
 #include "plugin/cli/output.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -33,11 +33,8 @@ __attribute__((format(printf, 2, 3))) static void add_line(struct buf *text, con
 {
 	const size_t width = terminal_width(stderr);
 	char line[500], safe[500];
-	va_list ap;
 
-	va_start(ap, fmt);
-	vsnprintf(line, sizeof(line), fmt, ap);
-	va_end(ap);
+	FORMAT_ARGUMENTS(line, fmt);
 	escape_text(line, false, safe, sizeof(safe));
 	/* A wrapped line would break the line count that the next redraw relies on. */
 	buf_addf(text, "%.*s\033[K\n", (int)(width ? width - 1 : 79), safe);

@@ -1,6 +1,7 @@
 #include "plugin/restore/plan_document.h"
 
 #include "base/file.h"
+#include "base/format.h"
 #include "base/yaml.h"
 
 #include <errno.h>
@@ -100,11 +101,8 @@ __attribute__((format(printf, 3, 4))) static void add_difference(struct err *err
 {
 	char was[sizeof(err->text)], message[sizeof(err->text)];
 	bool first = !err->code;
-	va_list ap;
 
-	va_start(ap, fmt);
-	vsnprintf(message, sizeof(message), fmt, ap);
-	va_end(ap);
+	FORMAT_ARGUMENTS(message, fmt);
 	memcpy(was, err->text, sizeof(was));
 	err_set(err, ERR_UNSAFE, "%s%s%s%s%s", first ? "" : was, first ? "" : "; ",
 		where ? where : "", where ? ": " : "", message);

@@ -46,9 +46,8 @@ static bool provider_has_key(const struct tree *provider, const char *name)
 static bool share_a_resource(const struct tree *entry, const struct tree *other)
 {
 	for (const struct tree *a = tree_first(entry, "resources"); a; a = a->next)
-		for (const struct tree *b = tree_first(other, "resources"); b; b = b->next)
-			if (text_same(a->text, b->text))
-				return true;
+		if (tree_find(tree_get(other, "resources"), NULL, tree_text(a)))
+			return true;
 	return false;
 }
 

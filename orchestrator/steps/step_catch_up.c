@@ -37,8 +37,7 @@ struct catch_up {
 
 static void stop_reading(struct catch_up *own)
 {
-	if (own->reader)
-		own->reader->source.free(&own->reader->source);
+	wal_reader_scoped(&own->reader);
 	own->reader = NULL;
 }
 

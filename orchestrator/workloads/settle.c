@@ -92,11 +92,9 @@ struct tree *settle_plan(const struct objects *all, struct arena *arena)
 
 static bool is_ready(const struct tree *object)
 {
-	for (const struct tree *at = tree_first(tree_get(object, "status"), "conditions"); at;
-	     at = at->next)
-		if (text_same(tree_string(at, "type"), "Ready"))
-			return text_same(tree_string(at, "status"), "True");
-	return false;
+	const struct tree *conditions = tree_at(object, "status", "conditions", NULL);
+
+	return text_same(tree_string(tree_find(conditions, "type", "Ready"), "status"), "True");
 }
 
 static bool is_mirror(const struct tree *pod)

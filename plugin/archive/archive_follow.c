@@ -53,8 +53,7 @@ int follower_open(struct follower *f, struct node *node, const struct discovery 
 
 void follower_release(struct follower *f)
 {
-	if (f->reader)
-		f->reader->source.free(&f->reader->source);
+	wal_reader_scoped(&f->reader);
 	etcd_client_free(f->client);
 	buf_release(&f->entries);
 	merger_release(&f->merger);

@@ -48,12 +48,6 @@ int stored_wal_read(const struct follower *f, struct stored_wal *out, struct err
 	return 0;
 }
 
-static void reader_scoped(struct wal_reader **reader)
-{
-	if (*reader)
-		(*reader)->source.free(&(*reader)->source);
-}
-
 /* The follower's own reader must stay where it is. */
 static struct wal_reader *open_reader_at(const struct follower *f, uint64_t index)
 {
@@ -76,7 +70,7 @@ static bool read_entry(struct wal_reader *reader, uint64_t index, struct wal_ent
 
 bool follower_has_entry(const struct follower *f, uint64_t index, const char *hash)
 {
-	scoped(reader) struct wal_reader *reader = open_reader_at(f, index);
+	scoped(wal_reader) struct wal_reader *reader = open_reader_at(f, index);
 	struct wal_entry entry;
 	char own[SHA256_TEXT];
 
@@ -92,7 +86,7 @@ bool follower_has_entry(const struct follower *f, uint64_t index, const char *ha
  */
 static int store_range(const struct follower *f, struct wal_segment range, struct err *err)
 {
-	scoped(reader) struct wal_reader *reader = open_reader_at(f, range.first);
+	scoped(wal_reader) struct wal_reader *reader = open_reader_at(f, range.first);
 	scoped(buf) struct buf entries = BUF_SECRET(WAL_SEGMENT_MAX);
 	struct wal_segment segment = range;
 	struct wal_entry entry;

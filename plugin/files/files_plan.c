@@ -144,12 +144,11 @@ static void identify_hosts(struct files *f)
 	const struct discovery *d = &f->discovery;
 	struct cluster members = { .count = d->listed_count };
 	scoped(buf) struct buf initial = BUF_INIT(MANIFEST_MAX);
-	struct err unknown = ERR_INIT;
 
 	memcpy(members.members, d->listed, sizeof(d->listed));
 	if (!members.count && f->facts->newest)
 		members = f->facts->newest->cluster;
-	const bool known = !cluster_write_initial(&members, &initial, &unknown);
+	const bool known = !cluster_write_initial(&members, &initial, NO_ERR);
 	for (size_t i = 0; i < f->facts->count; i++) {
 		f->repairs[i].name = find_name(&f->facts->hosts[i].files);
 		f->repairs[i].address = find_address(f, i, &members);

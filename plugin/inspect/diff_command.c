@@ -12,30 +12,6 @@
 
 #include <stdlib.h>
 
-/* One of the two snapshots being compared. */
-struct side {
-	struct snapshot snapshot;
-	struct bolt_map map;
-	struct etcd_db db;
-	struct etcd_db_info info;
-};
-
-static void side_scoped(struct side **side)
-{
-	etcd_db_release(&(*side)->db);
-	bolt_map_release(&(*side)->map);
-	snapshot_release(&(*side)->snapshot);
-	free(*side);
-}
-
-static struct side *side_new(void)
-{
-	struct side *side = mem_zalloc(sizeof(*side));
-
-	side->snapshot.file.fd = -1;
-	return side;
-}
-
 static int open_live(const struct options *opts, struct discovery *cluster, struct snapshot *out,
 		     struct err *err)
 {
@@ -56,7 +32,7 @@ static int open_live(const struct options *opts, struct discovery *cluster, stru
 
 /* Neither a name nor a point in time: the live cluster.  `cluster` is NULL without --live. */
 static int open_side(const struct options *opts, const char *name, const char *at,
-		     struct discovery *cluster, struct side *side, struct err *err)
+		     struct discovery *cluster, struct live_database *side, struct err *err)
 {
 	struct pitr_settings settings = opts->pitr;
 	const struct progress progress = { .quiet = opts->print.quiet };
@@ -97,7 +73,7 @@ static struct tree *set_counts(struct arena *arena, struct tree *map,
 	return map;
 }
 
-static struct tree *side_tree(struct arena *arena, const struct side *side)
+static struct tree *side_tree(struct arena *arena, const struct live_database *side)
 {
 	const struct snapshot *s = &side->snapshot;
 	struct tree *map = tree_map(arena);
@@ -154,8 +130,8 @@ static struct tree *names_tree(struct arena *arena, const struct db_diff *d)
 	return list;
 }
 
-static struct tree *diff_tree(struct arena *arena, const struct side *from, const struct side *to,
-			      const struct db_diff *d, bool names)
+static struct tree *diff_tree(struct arena *arena, const struct live_database *from,
+			      const struct live_database *to, const struct db_diff *d, bool names)
 {
 	struct tree *top = tree_map(arena);
 
@@ -174,7 +150,7 @@ static struct tree *diff_tree(struct arena *arena, const struct side *from, cons
 	return top;
 }
 
-static void print_side(const char *name, const struct side *side)
+static void print_side(const char *name, const struct live_database *side)
 {
 	const struct snapshot *s = &side->snapshot;
 	const char *when = s->metadata.taken_at ? TIME_TEXT(s->metadata.taken_at) : "";
@@ -235,8 +211,8 @@ static void print_names(const struct db_diff *d)
 			     (unsigned long long)d->names_left_out);
 }
 
-static int find_effects(struct side *target, struct side *present, struct arena *arena,
-			struct effects *out, struct err *err)
+static int find_effects(struct live_database *target, struct live_database *present,
+			struct arena *arena, struct effects *out, struct err *err)
 {
 	scoped(objects) struct objects all = objects_new(present->db.prefix);
 
@@ -263,7 +239,7 @@ static void print_effects(const struct effects *effects, bool wide, struct arena
 	}
 }
 
-static int print_diff(struct side *from, struct side *to, const struct db_diff *d,
+static int print_diff(struct live_database *from, struct live_database *to, const struct db_diff *d,
 		      const struct options *opts, struct err *err)
 {
 	static const struct column lines[] = { { "same", .key = "same" },
@@ -302,7 +278,7 @@ static int print_diff(struct side *from, struct side *to, const struct db_diff *
 
 static int cmd_diff(const struct options *opts, struct err *err)
 {
-	scoped(side) struct side *from = side_new(), *to = side_new();
+	scoped(live_database) struct live_database from = LIVE_DATABASE_INIT, to = from;
 	scoped(discovery) struct discovery live = { .arena = NULL };
 	struct discovery *cluster = opts->live ? &live : NULL;
 	scoped(db_diff) struct db_diff d = { 0 };
@@ -316,18 +292,18 @@ static int cmd_diff(const struct options *opts, struct err *err)
 			       "diff takes two snapshots, or one and --live or --at");
 	/* without a store, a point in time can only go on from the first snapshot */
 	const char *second = opts->args[opts->at && !opts->live && !opts->store.from ? 0 : 1];
-	if (open_side(opts, opts->args[0], opts->live ? opts->at : NULL, cluster, from, err) ||
-	    open_side(opts, second, opts->live ? NULL : opts->at, cluster, to, err))
+	if (open_side(opts, opts->args[0], opts->live ? opts->at : NULL, cluster, &from, err) ||
+	    open_side(opts, second, opts->live ? NULL : opts->at, cluster, &to, err))
 		return -1;
-	const struct metadata *one = &from->snapshot.metadata, *other = &to->snapshot.metadata;
+	const struct metadata *one = &from.snapshot.metadata, *other = &to.snapshot.metadata;
 	if (one->cluster.name && other->cluster.name && clusters_differ(one, other))
 		print_warning("the snapshots are from different clusters");
-	if (db_diff_read(&from->db, &to->db, &diff_options, &d, err) ||
-	    print_diff(from, to, &d, opts, err))
+	if (db_diff_read(&from.db, &to.db, &diff_options, &d, err) ||
+	    print_diff(&from, &to, &d, opts, err))
 		return -1;
 	if (opts->exit_code && any_change(d.count))
-		return err_set(err, ERR_ALARM, "%s and %s differ", from->snapshot.shown,
-			       to->snapshot.shown);
+		return err_set(err, ERR_ALARM, "%s and %s differ", from.snapshot.shown,
+			       to.snapshot.shown);
 	return 0;
 }
 

@@ -21,10 +21,8 @@ static const struct tree *owners_in_both(struct arena *arena, const struct tree 
 	struct tree *both = tree_list(arena);
 
 	for (const struct tree *at = tree_first(before, "ownerReferences"); at; at = at->next)
-		for (const struct tree *other = tree_first(now, "ownerReferences"); other;
-		     other = other->next)
-			if (text_same(tree_string(at, "uid"), tree_string(other, "uid")))
-				tree_set_shared(arena, both, NULL, at);
+		if (tree_find(tree_get(now, "ownerReferences"), "uid", tree_string(at, "uid")))
+			tree_set_shared(arena, both, NULL, at);
 	return both->first ? both : NULL;
 }
 

@@ -8,7 +8,6 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
-#include <string.h>
 #include <time.h>
 
 enum { HOUR = 3600, PEM_MAX = 16 * 1024 };

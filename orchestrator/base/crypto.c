@@ -8,7 +8,6 @@
 #include <openssl/evp.h>
 #include <openssl/kdf.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* OpenSSL fails here only when out of memory, or if crypto_ready() was not called. */
 static void abort_unless(bool worked)

@@ -12,8 +12,6 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 enum { POLL_MS = 1000, STOP_MS = 100, HEADERS_MAX = 256 * 1024, ATTEMPTS_MAX = 3 };

@@ -7,7 +7,6 @@
 #include "base/crc32c.h"
 
 #include <stdatomic.h>
-#include <string.h>
 
 static struct {
 	log_sink *sink;

@@ -5,7 +5,6 @@
 
 #include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 /* Returns the number after `key` (NULL: at the start of the file), or `none` if there is none. */

@@ -1,8 +1,5 @@
 #include "base/tree.h"
 
-#include "base/clock.h"
-#include "base/text.h"
-
 #include <stdarg.h>
 
 const struct tree *tree_get(const struct tree *map, const char *key)

@@ -2,8 +2,6 @@
 #include "base/buf.h"
 #include "base/yaml.h"
 
-#include <string.h>
-
 struct update {
 	const char *at; /* what is left of the old text */
 	size_t line;    /* the number of that line, from 0 */

@@ -6,10 +6,7 @@
 #include "node/scripts.h"
 #include "service/probe.h"
 #include "service/service.h"
-#include "snapshot/database_copy.h"
 #include "steps/paths.h"
-
-#include <stdlib.h>
 
 enum { ASK_MS = 10 * 1000, LOOK_MS = 5 * 60 * 1000, COPY_MS = 30 * 60 * 1000 };
 enum { FILES_MAX = 32, LIST_MAX = 64 * 1024 };

@@ -8,8 +8,6 @@
 #include "service/unit.h"
 #include "steps/run_state.h"
 
-#include <string.h>
-
 enum { READ_MS = 20 * 1000 };
 
 /* Shared by the workers.  Each writes only to the slots of its own host. */

@@ -1,7 +1,6 @@
 #include "cluster/discover_parts.h"
 
 #include "base/certificate.h"
-#include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "cluster/database_files.h"

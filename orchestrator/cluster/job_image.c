@@ -1,9 +1,6 @@
 #include "cluster/job_image.h"
 
-#include "base/clock.h"
 #include "node/scripts.h"
-
-#include <string.h>
 
 #define ARCHIVE "/var/lib/kubectl-etcd-backup/image.tar"
 enum { LOAD_MS = 10 * 60 * 1000 };

@@ -2,7 +2,6 @@
 
 #include "base/base64.h"
 #include "base/child.h"
-#include "base/clock.h"
 #include "base/json.h"
 #include "base/proc.h"
 

@@ -1,6 +1,5 @@
 #include "kube/read_trial.h"
 
-#include "base/clock.h"
 #include "etcd/etcd_names.h"
 #include "etcd/etcd_records.h"
 #include "kube/kube_api.h"

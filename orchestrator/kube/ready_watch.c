@@ -1,6 +1,5 @@
 #include "kube/ready_watch.h"
 
-#include "base/clock.h"
 #include "base/file.h"
 
 #include <stdio.h>

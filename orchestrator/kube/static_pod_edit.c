@@ -7,8 +7,6 @@
 #include "base/yaml.h"
 #include "kube/static_pod.h"
 
-#include <string.h>
-
 /* The offset of a line (from 0), or of the end if there are fewer lines. */
 static size_t line_start(const char *text, size_t len, size_t line)
 {

@@ -1,6 +1,5 @@
 #include "kube/write_trial.h"
 
-#include "base/clock.h"
 #include "base/json.h"
 
 #include <stdio.h>

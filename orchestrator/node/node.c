@@ -6,7 +6,6 @@
 #include "node/scripts.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum { ERRORS_MAX = 4096, SUM_MAX = 64 + 2 * 4096, GUARDED_MAX = 128, GUARD_STATUS = 93 };
 

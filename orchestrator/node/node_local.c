@@ -1,6 +1,5 @@
 #include "node/node_local.h"
 
-#include "base/clock.h"
 #include "base/file.h"
 #include "base/proc.h"
 #include "node/quote.h"
@@ -10,7 +9,6 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>
-#include <string.h>
 
 static int local_run(struct node *node, const char *const args[], const struct node_input *input,
 		     uint64_t deadline, struct buf *out, struct buf *errs, int *status,

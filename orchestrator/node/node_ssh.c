@@ -5,7 +5,6 @@
 #include "base/log.h"
 #include "node/quote.h"
 
-#include <poll.h>
 #include <pthread.h>
 #include <stdlib.h>
 

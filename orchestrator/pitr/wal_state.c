@@ -1,7 +1,6 @@
 #include "pitr/wal_state.h"
 
 #include "base/json.h"
-#include "base/text.h"
 
 #include <stdio.h>
 

@@ -3,7 +3,6 @@
 #include "base/json.h"
 #include "base/yaml.h"
 #include "kube/encryption_edit.h"
-#include "kube/readdress.h"
 #include "pki/pod_needs.h"
 #include "service/park_manifest.h"
 #include "steps/rebuild.h"

@@ -5,15 +5,12 @@
 #include "base/file.h"
 #include "base/json.h"
 #include "base/mem.h"
-#include "base/text.h"
 #include "play/journal.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/file.h>
 
 enum { JOURNAL_MAX = 16 * 1024 * 1024, LINE_MAX_BYTES = 64 * 1024, NAMES_MAX = 4096 };

@@ -1,7 +1,6 @@
 /* salvage_write: keeps the controllers from finishing what the damage has begun, and writes. */
 #include "salvage/salvage.h"
 
-#include "base/clock.h"
 #include "db/bolt_write.h"
 #include "etcd/proto.h"
 #include "kube/stored_object.h"

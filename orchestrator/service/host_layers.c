@@ -1,6 +1,5 @@
 #include "service/host_layers.h"
 
-#include "base/clock.h"
 #include "node/scripts.h"
 #include "service/service.h"
 

@@ -1,6 +1,5 @@
 #include "service/kubelet.h"
 
-#include "base/clock.h"
 #include "base/log.h"
 #include "node/scripts.h"
 #include "service/park_manifest.h"

@@ -6,7 +6,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { LINE_BYTES = 16 * 1024, FIRST_LOOK_MS = 3000, AGAIN_MS = 1000, LOOK_MS = 10 * 1000 };
 

@@ -1,7 +1,5 @@
 #include "service/manifests.h"
 
-#include "base/mem.h"
-#include "base/text.h"
 #include "base/yaml.h"
 #include "kube/static_pod.h"
 #include "node/scripts.h"
@@ -10,7 +8,6 @@
 
 #include <limits.h>
 #include <stdio.h>
-#include <string.h>
 
 enum { NAMES_MAX = 64 * 1024 };
 

@@ -1,11 +1,9 @@
 /* probe_paths: the part of probe.h that looks whether root can safely work in a directory. */
 #include "base/mem.h"
-#include "base/text.h"
 #include "service/probe.h"
 #include "service/service.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { LINKS_MAX = 8 };
 

@@ -1,7 +1,5 @@
 #include "service/service.h"
 
-#include "base/clock.h"
-
 #include <stdio.h>
 
 enum { POLL_MS = 50 };

@@ -1,7 +1,6 @@
 #include "service/start_check.h"
 
 #include "base/certificate.h"
-#include "base/clock.h"
 #include "kube/static_pod.h"
 #include "node/scripts.h"
 #include "service/manifests.h"

@@ -5,14 +5,11 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/mem.h"
-#include "base/text.h"
 #include "base/yaml.h"
 #include "node/scripts.h"
 #include "service/kubelet.h"
 #include "service/manifests.h"
 #include "service/park_manifest.h"
-
-#include <string.h>
 
 enum { POD_MS = 90 * 1000, POLL_MS = 50 };
 

@@ -14,7 +14,6 @@
 #include "service/unit.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /* In the run's directory. */
 #define HELD "parked/etcd.unit"

@@ -9,7 +9,6 @@
 #include "snapshot/compress.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { LAYERS_MAX = 4 };
 

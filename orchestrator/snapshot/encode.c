@@ -2,7 +2,6 @@
 
 #include "base/mem.h"
 
-#include "base/text.h"
 #include "snapshot/age/age_encrypt.h"
 #include "snapshot/thread_stage.h"
 

@@ -6,7 +6,6 @@
 #include "snapshot/metadata_signature.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 enum { TEXT_MAX = 2048 };

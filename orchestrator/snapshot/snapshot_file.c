@@ -5,7 +5,6 @@
 #include "base/mem.h"
 #include "db/bolt_map.h"
 
-#include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>

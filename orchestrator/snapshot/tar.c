@@ -1,10 +1,8 @@
 #include "snapshot/tar.h"
 
 #include "base/mem.h"
-#include "base/text.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum { PATH_ROOM = 260, END_BLOCKS = 2, ID_MAX = 07777777 };
 

@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
 enum { WAKE_BYTES = THREAD_STAGE_ROOM / 8 };

@@ -7,7 +7,6 @@
 #include "snapshot/hash_stage.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 enum { SMALL = 8 * 1024 * 1024, CHUNK = 128 * 1024, CHUNKS = 8, WRAPPER_MAX = 16 };

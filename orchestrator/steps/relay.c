@@ -9,7 +9,6 @@
 #include "steps/step.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum {
 	MIB = 1024 * 1024,

@@ -4,7 +4,6 @@
 #include "service/park_manifest.h"
 #include "steps/paths.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -13,8 +13,6 @@
 #include "steps/rebuild.h"
 #include "steps/step.h"
 
-#include <string.h>
-
 enum { ASK_MS = 15 * 1000, POLL_MS = 300, PATCH_MAX = 2 * 1024 * 1024 };
 
 #define ROLE "node-role.kubernetes.io/control-plane"

@@ -3,7 +3,6 @@
  * node before anything changes.
  */
 #include "base/mem.h"
-#include "base/text.h"
 #include "node/scripts.h"
 #include "service/probe.h"
 #include "service/start_check.h"
@@ -13,7 +12,6 @@
 #include "steps/step.h"
 
 #include <stdio.h>
-#include <string.h>
 
 static const uint64_t SPARE = 256ull * 1024 * 1024; /* two WAL segments and room to breathe */
 

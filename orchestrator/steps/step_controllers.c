@@ -17,8 +17,6 @@
 #include "steps/run_state.h"
 #include "steps/step.h"
 
-#include <string.h>
-
 /* WEBHOOK_MS: a webhook's own pod may need a moment after a restore. */
 enum { ASK_MS = 3000, POLL_MS = 200, WEBHOOK_MS = 20 * 1000, AGAIN_MS = 2000 };
 

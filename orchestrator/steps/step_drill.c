@@ -9,7 +9,6 @@
 #include "steps/paths.h"
 
 #include <fcntl.h>
-#include <string.h>
 #include <sys/stat.h>
 
 #define KEY "/etcd-backup/drill/"

@@ -4,14 +4,12 @@
  * our certificate.
  */
 #include "base/mem.h"
-#include "base/text.h"
 #include "kube/api_resources.h"
 #include "kube/apiserver_flags.h"
 #include "steps/drill.h"
 #include "steps/paths.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum { ASK_MS = 10 * 1000, POLL_MS = 100, DIAGNOSE_MS = 10 * 1000, MARGIN_MS = 2000 };
 

@@ -9,8 +9,6 @@
 #include "steps/paths.h"
 #include "steps/step.h"
 
-#include <string.h>
-
 enum { ASK_MS = 3000, POLL_MS = 500, INFO_MAX = 1024 };
 
 #define HEALTH_FILE "health"

@@ -6,8 +6,6 @@
 #include "steps/run_state.h"
 #include "steps/step.h"
 
-#include <string.h>
-
 int probe_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline, bool *ours,
 	       struct err *err)
 {

@@ -8,8 +8,6 @@
 #include "steps/rebuild.h"
 #include "steps/step.h"
 
-#include <string.h>
-
 enum { OUTPUT_MAX = 1024 * 1024, WORDS_MAX = 100, ASK_MS = 10 * 1000 };
 
 static const struct rebuild_node *wanted_on(const struct node *node, const struct play_ctx *ctx)

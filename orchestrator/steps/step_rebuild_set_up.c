@@ -14,7 +14,6 @@
 #include "steps/step.h"
 
 #include <stdio.h>
-#include <string.h>
 
 /* kubeadm's reset empties KUBELET_DIR, where a host may have had logins for registries. */
 #define KUBELET_BEFORE "kubelet-before"

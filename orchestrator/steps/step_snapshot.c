@@ -9,7 +9,6 @@
 #include "steps/swap_data.h"
 
 #include <fcntl.h>
-#include <string.h>
 
 /* *same: the file on the node is the snapshot, by its SHA-256. */
 static int is_snapshot(struct node *node, const struct play_ctx *ctx, const char *path,

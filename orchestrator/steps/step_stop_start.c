@@ -5,7 +5,6 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "base/text.h"
 #include "node/scripts.h"
 #include "steps/join.h"
 #include "steps/paths.h"
@@ -13,7 +12,6 @@
 #include "steps/step.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum { POLL_MS = 50, RESTARTS_MAX = 4, LOG_MS = 5000 };
 

@@ -1,7 +1,6 @@
 /* Picks the driver by the URL and checks names, so that a driver only sees good ones. */
 #include "store/store.h"
 
-#include "base/clock.h"
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/json.h"

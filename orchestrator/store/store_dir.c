@@ -5,7 +5,6 @@
  */
 #include "base/file.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "store/store.h"
 
 #include <dirent.h>
@@ -13,7 +12,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

@@ -1,7 +1,5 @@
 #include "workloads/effects.h"
 
-#include "base/text.h"
-
 const struct effect_type effect_types[EFFECTS] = {
 	{ "erasedVolumes", "ERASED",
 	  "volumes that are erased, because the deletion of their claim resumes" },

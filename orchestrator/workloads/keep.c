@@ -1,7 +1,5 @@
 #include "workloads/keep.h"
 
-#include "base/text.h"
-
 static const char *const resources[] = {
 	[KEEP_RECORD] = " leases volumeattachments csinodes csistoragecapacities resourceslices ",
 	[KEEP_DERIVED] = " endpoints endpointslices resourceclaims ciliumendpoints.cilium.io ",

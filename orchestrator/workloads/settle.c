@@ -1,7 +1,5 @@
 #include "workloads/settle.h"
 
-#include "base/clock.h"
-#include "base/text.h"
 #include "kube/kube_api.h"
 
 enum { ASK_MS = 10 * 1000, NAMES_BYTES = 24 * 1024, ENTRY_BYTES = 12 };

@@ -6,8 +6,6 @@
 #include "store/signers.h"
 #include "store/stored_keys.h"
 
-#include <stdlib.h>
-
 static int read_rules(const struct prune_settings *settings, struct retention_rules *rules,
 		      struct err *err)
 {

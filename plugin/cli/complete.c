@@ -9,7 +9,6 @@
 #include <ctype.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <string.h>
 #include <sys/time.h>
 #include <unistd.h>
 

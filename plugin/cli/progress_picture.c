@@ -12,7 +12,6 @@
 #include "base/format.h"
 #include "plugin/cli/output.h"
 
-#include <stdlib.h>
 #include <unistd.h>
 
 enum { PICTURE_MAX = 16 * 1024, BAR = 20, SLOW_MS = 10 * 1000 };

@@ -1,10 +1,8 @@
 #include "plugin/cli/prompt.h"
 
-#include "base/clock.h"
 #include "plugin/cli/output.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 static uint64_t clock_origin; /* moves on by the time that each prompt takes */

@@ -2,7 +2,6 @@
 #include "plugin/cli/output.h"
 
 #include "base/json.h"
-#include "base/text.h"
 #include "plugin/drill/drill.h"
 #include "plugin/run/report/report.h"
 #include "store/store_options.h"

@@ -4,8 +4,6 @@
 #include "plugin/drill/drill.h"
 #include "store/verify.h"
 
-#include <string.h>
-
 /* Whether the word can be part of a URL without escaping. */
 static bool is_url_safe(struct bolt_slice word)
 {

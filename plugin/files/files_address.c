@@ -1,7 +1,6 @@
 /* files_address: what repair address does beyond the files.  Part of files.h. */
 #include "plugin/files/files.h"
 
-#include "base/clock.h"
 #include "cluster/etcd_versions.h"
 #include "cluster/member_state.h"
 #include "etcd/membership.h"

@@ -15,7 +15,6 @@
 #include "store/s3/aws_env.h"
 
 #include <limits.h>
-#include <stdio.h>
 #include <unistd.h>
 
 #define PARTS " schedule archive retention credentials drill "

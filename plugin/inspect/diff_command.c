@@ -10,8 +10,6 @@
 #include "plugin/cli/options.h"
 #include "store/clusters.h"
 
-#include <stdlib.h>
-
 static int open_live(const struct options *opts, struct discovery *cluster, struct snapshot *out,
 		     struct err *err)
 {

@@ -6,7 +6,6 @@
 #include "plugin/cli/options.h"
 #include "plugin/inspect/inspect_print.h"
 #include "store/data_directory.h"
-#include "store/verify.h"
 
 #include <fcntl.h>
 #include <unistd.h>

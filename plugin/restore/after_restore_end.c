@@ -6,7 +6,6 @@
 #include "plugin/restore/restart_kubelets.h"
 #include "steps/catch_up.h"
 
-#include <string.h>
 #include <unistd.h>
 
 /* An API server's lease lasts 15 s, from when a member leads. */

@@ -5,8 +5,6 @@
 #include "plugin/cli/output.h"
 #include "plugin/restore/plan.h"
 
-#include <string.h>
-
 enum { ASK_MS = 15 * 1000 };
 
 const char *after_restore_joined_name(const struct after_restore *after, struct host_ref host)

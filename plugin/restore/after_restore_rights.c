@@ -7,8 +7,6 @@
 #include "plugin/restore/after_restore.h"
 #include "plugin/restore/plan.h"
 
-#include <string.h>
-
 /* In this order: without the first one admin.conf cannot make the second. */
 static const struct right {
 	const char *name, *without, *command;

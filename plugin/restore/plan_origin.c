@@ -3,8 +3,6 @@
 #include "base/mem.h"
 #include "plugin/restore/plan.h"
 
-#include <string.h>
-
 int plan_check_metadata(const struct plan_settings *settings, const struct metadata *metadata,
 			const struct cluster *now, struct err *err)
 {

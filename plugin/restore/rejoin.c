@@ -3,8 +3,6 @@
 #include "node/quote.h"
 #include "plugin/restore/missing_members.h"
 
-#include <string.h>
-
 /*
  * Whether the name is safe in a shell command.  A member that was never started has its URL in
  * place of a name, and no node.

@@ -8,8 +8,6 @@
 #include "steps/rebuild.h"
 #include "steps/step.h"
 
-#include <string.h>
-
 enum { LOOK_MS = 600 * 1000 };
 
 static int check_snapshot_on_node(struct node *node, void *arg, struct err *err)

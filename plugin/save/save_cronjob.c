@@ -7,8 +7,6 @@
 #include "kube/kube_api.h"
 #include "plugin/save/outcome.h"
 
-#include <string.h>
-
 enum { BODY_MAX = 16 * 1024, REQUEST_MS = 10 * 1000 };
 
 struct cronjob {

@@ -6,13 +6,11 @@
 #include "base/base64.h"
 #include "base/file.h"
 #include "base/http.h"
-#include "base/text.h"
 #include "plugin/save/outcome.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 
 enum { METRICS_MAX = 64 * 1024, PUSH_MS = 10 * 1000 };

@@ -3,8 +3,6 @@
 
 #include "service/probe.h"
 
-#include <stdlib.h>
-
 enum { DELETION_MS = 5 * 60 * 1000, LOOK_MS = 1000, PAGE = 500 };
 
 int undelete_list_objects(struct undelete *u, const struct object_list *list, struct err *err)

@@ -4,7 +4,6 @@
  */
 #include "base/child.h"
 #include "base/file.h"
-#include "base/mem.h"
 #include "node/ssh/ssh_session.h"
 
 #include <errno.h>
@@ -15,7 +14,6 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <uv.h>

@@ -14,7 +14,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
 
 enum {
 	KNOWN_HOSTS_MAX = 16 * 1024 * 1024,

@@ -11,8 +11,6 @@
 #include <libgen.h>
 #include <stdint.h>
 #include <stdio.h>
-#include <string.h>
-#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

@@ -3,11 +3,9 @@
  * has, and with key files without a passphrase.
  */
 #include "base/log.h"
-#include "base/text.h"
 #include "node/ssh/ssh_public_key.h"
 #include "node/ssh/ssh_session.h"
 
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

@@ -5,8 +5,6 @@
 #include "node/quote.h"
 #include "node/ssh/ssh_channel.h"
 
-#include <string.h>
-
 enum { COMMAND_MAX = 2000 };
 
 /* Precedes the status digit of bash's connect, to tell it apart from login messages. */

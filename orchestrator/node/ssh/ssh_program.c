@@ -5,12 +5,10 @@
  * `ssh HOST COMMAND`, `ssh -s HOST sftp` or `ssh -W`.
  */
 #include "base/file.h"
-#include "base/mem.h"
 #include "node/ssh/ssh_channel.h"
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 

@@ -3,7 +3,6 @@
 #include "base/base64.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "base/text.h"
 
 #include <stdint.h>
 

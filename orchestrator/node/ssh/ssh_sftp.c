@@ -8,7 +8,6 @@
 #include "node/ssh/ssh_packet.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 
 enum { HAS_SIZE = 1, HAS_OWNER = 2, HAS_MODE = 4, HAS_TIMES = 8, HAS_MORE_BIT = 31 };

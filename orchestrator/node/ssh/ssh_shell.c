@@ -14,7 +14,6 @@
 #include "node/ssh/ssh_channel.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 enum {

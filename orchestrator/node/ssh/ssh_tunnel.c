@@ -5,7 +5,6 @@
  */
 #include "base/file.h"
 #include "base/local_socket.h"
-#include "base/mem.h"
 #include "node/ssh/ssh_channel.h"
 
 #include <errno.h>

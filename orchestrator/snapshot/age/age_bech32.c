@@ -3,7 +3,6 @@
 #include "base/mem.h"
 
 #include <ctype.h>
-#include <string.h>
 
 enum { CHECKSUM = 6, DATA_MAX = 64 };
 

@@ -6,7 +6,6 @@
 #include "snapshot/age/age_wrap.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { SLICE = 32 * 1024 };
 

@@ -6,7 +6,6 @@
 #include "snapshot/age/age_wrap.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 struct age_encrypt {
 	struct sink sink; /* must be first: the callbacks cast it to this struct */

@@ -5,8 +5,6 @@
 #include "base/digest.h"
 #include "base/mem.h"
 
-#include <string.h>
-
 enum { LINE = 64, LINE_BYTES = 48 };
 
 static const char version[] = "age-encryption.org/v1\n";

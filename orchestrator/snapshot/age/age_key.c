@@ -6,7 +6,6 @@
 #include "snapshot/age/age_bech32.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 static const char recipient_prefix[] = "age";
 static const char identity_prefix[] = "AGE-SECRET-KEY-";

@@ -5,8 +5,6 @@
 #include "base/digest.h"
 #include "base/mem.h"
 
-#include <string.h>
-
 enum { WRAPPED = AGE_FILE_KEY + CRYPTO_TAG, SALT = 16, TEXT = 128 };
 
 static const char x25519_info[] = "age-encryption.org/v1/X25519";

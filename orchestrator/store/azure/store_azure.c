@@ -10,7 +10,6 @@
 #include "store/s3/store_s3_put.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { WARN_BEFORE_EXPIRY_S = 14 * 24 * 3600, BLOCK_LIST_MAX = 1024 * 1024 };
 

@@ -4,7 +4,6 @@
  */
 #include "store/s3/store_s3.h"
 
-#include "base/clock.h"
 #include "store/s3/sigv4.h"
 
 #include <stdlib.h>

@@ -5,7 +5,6 @@
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 static void html_append(struct html *html, const char *text, size_t len)
 {

@@ -67,3 +67,13 @@ one_node() {
 	run -1 on_members repair quorum --dry-run=server
 	assert_refused
 }
+
+@test "repair address is refused before its first change, if it would end with a restore" {
+	members_start
+	member_stop 1 2 3
+	echo 'clusters: [{cluster: {server: "https://127.0.0.77:6443"}}]' |
+		in_node tee /etc/kubernetes/admin.conf
+	set_tag 3.8.0-0
+	run -1 on_members repair address --dry-run=server
+	assert_refused
+}

@@ -128,7 +128,7 @@ static int check_end(const struct start *s, const char *line, struct err *err)
 		return is_live_pod ? check_volumes(s, line, err) : 0;
 	err_set(err, ERR_UNSAFE, "%s does not start: %s%s", s->program, line,
 		find_line(s, source, flag));
-	return err_hint(err, "on that node, remove the flag from %s", source);
+	return err_hint(err, "on that node, correct or remove the flag in %s", source);
 }
 
 static int check_flags(const struct start *s, struct err *err)

@@ -2,6 +2,8 @@
 #include "plugin/status/diagnosis.h"
 
 #define US "kubectl etcd-backup "
+/* kubelet waits for minutes after a pod has failed, and 1.34 was seen not to try again at all. */
+#define RETRY ".  If the log shows no new attempt to start, on that node: systemctl restart kubelet"
 
 /* Sets of member states. */
 #define STATE(name) (1u << MEMBER_##name)
@@ -653,13 +655,13 @@ static void advise_waiting(struct rules *r, struct finding *f)
 				 "recover --without %s",
 				 silent, gone);
 	else if (count_in(r, IS_VOTER) == 1)
-		f->advice = TEXT(r, "%s.  Fix what the evidence or etcd's log on that node names",
+		f->advice = TEXT(r, "%s.  Fix what the evidence or etcd's log names" RETRY,
 				 sound ? "its data shows no damage, so a restore would not help"
 				       : "it is not known whether the data is sound");
 	else if (count_in(r, STATE(STOPPED)))
 		f->advice = TEXT(r,
 				 "%s.  Nothing that etcd needs was found to be broken: read its "
-				 "log on %s, and check the network between the members",
+				 "log on %s, and check the network between the members" RETRY,
 				 2 * sound > count_in(r, IS_VOTER)
 					 ? "most members show no damage, so the quorum can return "
 					   "without a restore"
@@ -684,9 +686,9 @@ static bool find_lost_quorum(struct rules *r)
 	const bool has_lost_data = !count_in(r, HAS_DATA | STATE(UNREACHABLE) | STATE(UNKNOWN));
 	struct finding *f =
 		add_with_members(r, has_lost_data ? FINDING_DATA : FINDING_QUORUM,
-				 has_lost_data ? "no member has intact data in its data directory"
-: members == 1 ? "etcd's only member does not serve"
-					       : "etcd has lost its quorum");
+				 has_lost_data  ? "no member has intact data in its data directory"
+				 : members == 1 ? "etcd's only member does not serve"
+						: "etcd has lost its quorum");
 	EACH_HOST(h, r)
 		add_data_evidence(r, f, h);
 	if (count_in(r, STATE(UNREACHABLE) | STATE(UNKNOWN)) || 2 * count_in(r, HAS_DATA) > members)
@@ -896,8 +898,8 @@ static bool find_absent_members(struct rules *r)
 		add_data_evidence(r, f, h);
 		f->may_pass = is_up;
 		f->advice = TEXT(r, "do not restore.  %s: " US "repair node %s%s",
-				 is_up ? "Check etcd's log and the network there.  If its data is "
-					 "the cause"
+				 is_up ? "Check etcd's log and the network there" RETRY
+					 ".  If its data is the cause"
 				       : "Bring the node back.  If it is gone for good",
 				 h->name, is_up ? "" : " --with NAME=ADDRESS");
 	}
@@ -916,9 +918,10 @@ static bool find_unsettled_hosts(struct rules *r)
 						   : "not everything could be read on %s",
 					     h->name));
 		add_evidence(r, f, h, joins ? h->why : h->unread);
-		f->advice =
-			joins ? "wait for the tool that is adding it, such as kubeadm join.  If that has " "failed, use etcdctl member promote or etcdctl member remove"
-			      : "fix what the evidence names: a fault may be hidden behind it";
+		f->advice = joins ? "wait for the tool that is adding it, such as kubeadm join.  "
+				    "If that has "
+				    "failed, use etcdctl member promote or etcdctl member remove"
+				  : "fix what the evidence names: a fault may be hidden behind it";
 		f->may_pass = true;
 	}
 	return false;
@@ -936,7 +939,7 @@ static bool find_api_faults(struct rules *r)
 					TEXT(r, "the API server on %s is not ready", h->name));
 		add_evidence(r, f, h, h->api_fault);
 		f->advice = "etcd serves, so do not restore.  The API server's log is on the node, "
-			    "in /var/log/pods/kube-system_kube-apiserver-*/";
+			    "in /var/log/pods/kube-system_kube-apiserver-*/" RETRY;
 		f->may_pass = true;
 	}
 	if (r->facts->write_fault && !r->facts->full && before == r->out->count) {

@@ -144,6 +144,18 @@ static void test_one_member_has_no_quorum_to_lose(void)
 	CHECK(!strstr(found.findings[0].advice, "network"));
 }
 
+static void test_a_pod_that_is_not_started_again(void)
+{
+	static const char *const members[] = { "X", "XXL", "XSS", "SSS" };
+
+	for (size_t i = 0; i < LENGTH(members); i++) {
+		BEGIN(members[i]);
+		f.hosts[0].api_fault = "cannot connect";
+		summary(arena, &f, &found);
+		CHECK_HAS(found.findings[0].advice, "systemctl restart kubelet");
+	}
+}
+
 static void test_successors(void)
 {
 	BEGIN("SSG");
@@ -326,7 +338,8 @@ static void test_etcds_last_line(void)
 }
 
 TESTS(TEST(test_members), TEST(test_a_quorum_is_never_restored),
-      TEST(test_an_unreachable_node_needs_the_users_word), TEST(test_successors), TEST(test_one_member_has_no_quorum_to_lose),
+      TEST(test_an_unreachable_node_needs_the_users_word), TEST(test_successors),
+      TEST(test_a_pod_that_is_not_started_again), TEST(test_one_member_has_no_quorum_to_lose),
       TEST(test_a_stranger_is_not_made_a_control_plane_unasked), TEST(test_store), TEST(test_split),
       TEST(test_runs), TEST(test_files_come_before_the_data), TEST(test_objects), TEST(test_api),
       TEST(test_a_salvage_is_the_last_resort), TEST(test_data_that_was_moved),

@@ -188,6 +188,13 @@ static void add_manifest_fault(const struct search *s, const char *path, const c
 		what = arena_printf(s->arena, "has no container called %s", pod);
 	else if (text)
 		what = arena_printf(s->arena, "is damaged (%s)", why.text);
+	if (text && strstr(text, pod) && s->facts->count == 1 && !s->facts->newest)
+		fault.advice =
+			arena_printf(s->arena,
+				     "correct that file, for nothing else has its edits.  For "
+				     "kubeadm's, which lacks "
+				     "them, name the node: kubectl etcd-backup repair files %s",
+				     s->files->name);
 	if (copy) {
 		what = arena_printf(s->arena, "%s, but %s %s", what,
 				    used ? "kubelet uses" : "there is a copy in", copy);

@@ -307,6 +307,19 @@ static void test_evidence_and_risk(void)
 	}
 }
 
+static void test_the_only_manifest_is_not_replaced_for_a_typo(void)
+{
+	scoped(file_facts) struct file_facts *facts =
+		make_facts("sed -i '7s/^ //' 0/$m/kube-scheduler.yaml", NULL);
+
+	facts->count = 1;
+	facts->newest = NULL;
+	facts->newest_is_signed = false;
+	file_faults_find(facts);
+	CHECK_HAS(facts->hosts->faults->advice, "correct that file...repair files cp-0");
+	facts->count = HOSTS;
+}
+
 static void test_key_ids_of_an_api_server(void)
 {
 	static const char text[] = "{\"keys\": [{}, {\"kid\": \"else\"}, "
@@ -430,7 +443,7 @@ static void test_end(void)
 }
 
 TESTS(TEST(test_faults_and_repairs), TEST(test_evidence_and_risk),
-      TEST(test_key_ids_of_an_api_server),
+      TEST(test_the_only_manifest_is_not_replaced_for_a_typo), TEST(test_key_ids_of_an_api_server),
       TEST(test_etcd_gets_its_own_name_and_cannot_found_a_cluster),
       TEST(test_a_lost_flag_returns_and_nothing_is_taken_away),
       TEST(test_flags_that_name_the_cluster_are_not_readdressed),

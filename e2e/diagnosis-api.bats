@@ -1,4 +1,4 @@
-# What `recover` says of a real API server that is ready.  There is no kubelet, and there are no
+# What `recover` says of a real API server.  There is no kubelet, and there are no
 # controllers: recover.bats and recover-layers.bats have those.
 
 load lib/test
@@ -31,6 +31,15 @@ says() { { look 2>&1 || true; } | grep -E "$1"; }
 	wait_for 60 "the finding" says 'cannot read all secrets.*default/db' || look
 }
 
+@test "an API server that does not get ready: a wrong address of etcd is named" {
+	local file=/etc/kubernetes/manifests/kube-apiserver.yaml port
+	port=$(free_port)
+	in_node cp $file "$WORK/right"
+	defer in_node cp "$WORK/right" $file
+	in_node sed -i "s/:$ETCD_PORT/:$port/; s/=$API_PORT/=$port/" $file
+	says "its flags do not lead to etcd.*$port" || look
+}
+
 @test "an API server that lists what etcd has lost is named" {
 	etcd_stop
 	cp -a "$NODE/etcd-data" "$WORK/older"
@@ -42,4 +51,15 @@ says() { { look 2>&1 || true; } | grep -E "$1"; }
 	mv "$WORK/older" "$NODE/etcd-data"
 	etcd_start
 	wait_for 120 "the finding" says 'it lists /registry/configmaps/default/lost' || look
+}
+
+@test "an API server that does not get ready: a Secret that it cannot read is named" {
+	local pid command
+	pid=$(pgrep -f "kube-apiserver --secure-port=$API_PORT")
+	mapfile -d '' command <"/proc/$pid/cmdline"
+	end_process "$pid"
+	etcdctl endpoint health || etcd_start # it ends with the test that has restarted it
+	etcdctl put /registry/secrets/default/db "k8s:enc:aescbc:v1:lost:$(printf %048d 0)"
+	background "$WORK/api.log" "${command[@]}"
+	wait_for 120 "the finding" says 'cannot read all secrets.*default/db' || look
 }

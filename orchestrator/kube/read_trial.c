@@ -83,9 +83,11 @@ static int explain_failure(const struct sample *s, const char **difference, stru
 	if (why.cause != CAUSE_UNREADABLE)
 		return -1;
 	err_set(err, ERR_ALARM, "it cannot read all %s: %s", s->resource, why.text);
-	return err_hint(err, "give it the encryption key that wrote that object.  If that key is "
-			     "lost, this brings back the last version that it can read: kubectl "
-			     "etcd-backup revert RESOURCE/NAME -n NAMESPACE");
+	err_because(err, CAUSE_UNREADABLE);
+	return err_hint(err, "give it the encryption key that wrote that object, in the file of "
+			     "--encryption-provider-config.  If that key is lost, this brings back "
+			     "the last version that it can read: kubectl etcd-backup revert "
+			     "RESOURCE/NAME -n NAMESPACE");
 }
 
 /* A list says at which revision it stands, so writes in between make no false difference. */

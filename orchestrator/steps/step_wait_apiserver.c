@@ -12,8 +12,10 @@ static int ask_ready(struct kube *client, uint64_t deadline, struct err *err)
 
 	if (kube_do(client, "/readyz", NULL, deadline_sooner(deadline, ASK_MS), &answer, err))
 		return -1;
-	if (answer.status != 200)
-		return err_set(err, ERR_KUBE, "/readyz: HTTP %ld", answer.status);
+	if (answer.status != 200) {
+		err_set(err, ERR_KUBE, "/readyz: HTTP %ld", answer.status);
+		return err_because(err, CAUSE_BEHIND);
+	}
 	return 0;
 }
 

@@ -933,7 +933,7 @@ static bool find_api_faults(struct rules *r)
 
 	EACH_HOST(h, r) {
 		if (!h->api_fault || !is_in(h, STATE(SERVES) | STATE(NONE)) || is_explained(h) ||
-		    r->facts->full)
+		    r->facts->full || h->read_fault.problem)
 			continue;
 		struct finding *f = add(r, FINDING_API, h,
 					TEXT(r, "the API server on %s is not ready", h->name));
@@ -955,7 +955,7 @@ static bool find_read_faults(struct rules *r)
 {
 	EACH_HOST(h, r)
 		if (h->read_fault.problem && is_in(h, STATE(SERVES) | STATE(NONE)) &&
-		    !has_bad_files(h))
+		    !(h->api_fault ? is_explained(h) : has_bad_files(h)))
 			add_fault(r, FINDING_API, h, &h->read_fault);
 	return false;
 }

@@ -46,7 +46,7 @@ struct host_facts {
 	bool has_api;
 	bool is_unlisted; /* the members that have the quorum do not count its member */
 	struct fault layers[LAYERS];
-	struct fault read_fault; /* of an API server that is ready */
+	struct fault read_fault; /* why its API server does not serve the data */
 	const char *node_state;  /* "Ready", "NotReady" or "missing"; NULL: not known */
 	const char *api_fault;   /* why its API server is not ready */
 	const char *unread;      /* why its files or its lock could not be read */

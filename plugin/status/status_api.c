@@ -9,45 +9,83 @@ struct asking {
 	struct kube *clients[CLUSTER_MEMBERS_MAX]; /* an administrator's; NULL: there is none */
 };
 
+/* A client with the certificates that the API server has for etcd. */
+static struct etcd_client *open_as_apiserver(struct node *node, const struct apiserver *api,
+					     const char *url, struct err *err)
+{
+	const struct member remote = { .client_url = url,
+				       .ca_file = api->etcd_ca,
+				       .cert_file = api->etcd_cert,
+				       .key_file = api->etcd_key };
+
+	return etcd_client_new(node, &remote, deadline_in(ASK_MS), err);
+}
+
 /* A host without a member asks one of the others, as its API server does. */
 static struct etcd_client *open_etcd(struct node *node, const struct discovery *d, struct err *err)
 {
 	const struct host *host = &d->hosts[node->index];
-	struct member remote = { .ca_file = host->api.etcd_ca,
-				 .cert_file = host->api.etcd_cert,
-				 .key_file = host->api.etcd_key };
 	size_t order[CLUSTER_MEMBERS_MAX];
 
-	if (!cluster_running_members(d, order)) {
-		err_set(err, ERR_ETCD, "no member answers");
+	if (member_serves(host))
+		return etcd_client_new(node, &d->cluster.members[node->index], deadline_in(ASK_MS),
+				       err);
+	if (cluster_running_members(d, order))
+		return open_as_apiserver(node, &host->api, d->cluster.members[order[0]].client_url,
+					 err);
+	err_set(err, ERR_ETCD, "no member answers");
+	return NULL;
+}
+
+/* Returns an administrator's client, or NULL.  *err says what has failed, in either case. */
+static struct kube *make_trials(struct node *node, struct status *s, struct err *err)
+{
+	const struct apiserver *api = &s->found->hosts[node->index].api;
+	struct kube *kube = kube_through_node(node, api, node->address, deadline_in(ASK_MS), err);
+
+	if (!kube || write_trial_with(kube, &s->nodes[node->index].trial, err)) {
+		kube_free(kube);
 		return NULL;
 	}
-	remote.client_url = d->cluster.members[order[0]].client_url;
-	return etcd_client_new(node,
-			       member_serves(host) ? &d->cluster.members[node->index] : &remote,
-			       deadline_in(ASK_MS), err);
+	scoped(etcd_client) struct etcd_client *etcd = open_etcd(node, s->found, err);
+	if (etcd)
+		read_trial(kube, api, etcd, err);
+	return kube;
+}
+
+/* An API server that cannot reach or decrypt its data says only that something has timed out. */
+static void explain_unready(struct node *node, struct status *s, struct node_status *own)
+{
+	const struct apiserver *api = &s->found->hosts[node->index].api;
+	struct err why = ERR_INIT;
+	struct etcd_status status;
+
+	if (own->api_err.cause == CAUSE_BEHIND)
+		kube_free(make_trials(node, s, &why));
+	if (why.code == ERR_ALARM && why.cause == CAUSE_UNREADABLE)
+		own->trial_err = why;
+	if (!api->etcd_cert || !api->etcd_servers || strchr(api->etcd_servers, ','))
+		return;
+	scoped(etcd_client) struct etcd_client *etcd =
+		open_as_apiserver(node, api, api->etcd_servers, &why);
+	if (!etcd || !etcd_status(etcd, deadline_in(ASK_MS), &status, &why))
+		return;
+	err_set(&own->trial_err, ERR_ALARM, "its flags do not lead to etcd: %s", why.text);
+	err_hint(&own->trial_err, "on that node, check --etcd-servers and the three --etcd-*file "
+				  "flags in " MANIFESTS "/kube-apiserver.yaml");
 }
 
 static int try_apiserver(struct node *node, void *arg, struct err *unused)
 {
 	struct asking *a = arg;
-	const struct host *host = &a->status->found->hosts[node->index];
+	const enum member_state state = member_state(&a->status->found->hosts[node->index]);
 	struct node_status *own = &a->status->nodes[node->index];
-	struct err *err = &own->trial_err;
 
 	(void)unused;
-	if (!own->has_api_role || own->api_err.code || member_state(host) == MEMBER_EMPTIED)
-		return 0;
-	struct kube *kube =
-		kube_through_node(node, &host->api, node->address, deadline_in(ASK_MS), err);
-	if (!kube || write_trial_with(kube, &own->trial, err)) {
-		kube_free(kube);
-		return 0;
-	}
-	a->clients[node->index] = kube;
-	scoped(etcd_client) struct etcd_client *etcd = open_etcd(node, a->status->found, err);
-	if (etcd)
-		read_trial(kube, &host->api, etcd, err);
+	if (own->has_api_role && !own->api_err.code && state != MEMBER_EMPTIED)
+		a->clients[node->index] = make_trials(node, a->status, &own->trial_err);
+	else if (own->has_api_role && state == MEMBER_SERVES)
+		explain_unready(node, a->status, own);
 	return 0;
 }
 

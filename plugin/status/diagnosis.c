@@ -2,8 +2,8 @@
 #include "plugin/status/diagnosis.h"
 
 #define US "kubectl etcd-backup "
-/* kubelet waits for minutes after a pod has failed, and 1.34 was seen not to try again at all. */
-#define RETRY ".  If the log shows no new attempt to start, on that node: systemctl restart kubelet"
+/* kubelet first waits for the API, and a restart begins that wait anew: see docs/recover.md. */
+#define RETRY ".  If no start is logged for two minutes, on that node: systemctl restart kubelet"
 
 /* Sets of member states. */
 #define STATE(name) (1u << MEMBER_##name)

@@ -897,11 +897,14 @@ static bool find_absent_members(struct rules *r)
 		add_evidence(r, f, h, h->why);
 		add_data_evidence(r, f, h);
 		f->may_pass = is_up;
-		f->advice = TEXT(r, "do not restore.  %s: " US "repair node %s%s",
-				 is_up ? "Check etcd's log and the network there" RETRY
-					 ".  If its data is the cause"
-				       : "Bring the node back.  If it is gone for good",
-				 h->name, is_up ? "" : " --with NAME=ADDRESS");
+		f->advice = TEXT(
+			r, "do not restore.  %s: " US "repair node %s%s",
+			h->member == MEMBER_LEADERLESS
+				? "Check the network between the members.  If its data is the cause"
+			: is_up ? "Check etcd's log and the network there" RETRY
+				  ".  If its data is the cause"
+				: "Bring the node back.  If it is gone for good",
+			h->name, is_up ? "" : " --with NAME=ADDRESS");
 	}
 	return false;
 }
@@ -919,8 +922,8 @@ static bool find_unsettled_hosts(struct rules *r)
 					     h->name));
 		add_evidence(r, f, h, joins ? h->why : h->unread);
 		f->advice = joins ? "wait for the tool that is adding it, such as kubeadm join.  "
-				    "If that has "
-				    "failed, use etcdctl member promote or etcdctl member remove"
+				    "If that has failed, use etcdctl member promote or etcdctl "
+				    "member remove"
 				  : "fix what the evidence names: a fault may be hidden behind it";
 		f->may_pass = true;
 	}

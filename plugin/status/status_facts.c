@@ -206,8 +206,9 @@ static void add_absent(const struct without_settings *without, const struct memb
 	if (m->learner && !is_gone && strstr(name, "://")) {
 		struct host_facts *added = &out->hosts[out->count - 1];
 		added->member = MEMBER_JOINING;
-		added->why = arena_printf(arena, "it was added with the ID %llx, and has not started",
-					  (unsigned long long)m->id);
+		added->why =
+			arena_printf(arena, "it was added with the ID %llx, and has not started",
+				     (unsigned long long)m->id);
 	}
 }
 

@@ -313,8 +313,8 @@ export AWS_EC2_METADATA_DISABLED = true
 export LSAN_OPTIONS = suppressions=$(CURDIR)/e2e/lsan.supp:print_suppressions=0
 
 # the etcd version that tests use, and the oldest supported minor version
-ETCD     := $(CACHE)/etcd-3.7.4
-OLD_ETCD := $(CACHE)/etcd-3.5.36
+ETCD     := $(CACHE)/etcd-3.7.5
+OLD_ETCD := $(CACHE)/etcd-3.5.37
 # $(call build,DIR): the command that builds one of these directories
 build     = kind/program $(subst -, ,$(notdir $(1)))
 

@@ -21,8 +21,8 @@ WORK=${BATS_TEST_TMPDIR:-$SHARED}
 
 # Programs that kind/program builds once, and keeps.
 export CACHE=${CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/kubectl-etcd-backup}
-ETCD=$CACHE/etcd-3.7.4
-OLD_ETCD=$CACHE/etcd-3.5.36 # the oldest supported minor version
+ETCD=$CACHE/etcd-3.7.5
+OLD_ETCD=$CACHE/etcd-3.5.37 # the oldest supported minor version
 
 # Nothing of the user's reaches a test, and nothing that a test does stays with the user.
 export XDG_STATE_HOME=$WORK/state XDG_CONFIG_HOME=$WORK/config XDG_RUNTIME_DIR=$WORK

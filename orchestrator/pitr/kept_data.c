@@ -6,7 +6,7 @@
 #include "wal/reader.h"
 #include "wal/request.h"
 
-enum { COPY_MS = 6 * 3600 * 1000 };
+enum { COPY_MS = 6 * 3600 * 1000, CHECK_MS = 10 * 1000 };
 
 static uint64_t last_index(const struct history_end *end)
 {
@@ -74,7 +74,7 @@ static const char *kept_directory(const struct kept_data *kept, const char *live
 int kept_data_find(const struct discovery *view, const char *run, struct kept_data *out,
 		   struct err *err)
 {
-	*out = (struct kept_data){ .view = view, .run = run };
+	*out = (struct kept_data){ .view = view, .run = run, .deadline = deadline_in(COPY_MS) };
 	for (size_t i = 0; i < view->cluster.count; i++) {
 		out->members[i] = view->cluster.members[i];
 		out->members[i].data_dir = kept_directory(out, out->members[i].data_dir);
@@ -92,7 +92,7 @@ int kept_data_copy(const struct kept_data *kept, struct snapshot *out, struct er
 {
 	const struct member *member = &kept->members[kept->newest];
 	scoped(mem) char *path = path_database(member->data_dir);
-	struct member_snapshot stream = { .deadline = deadline_in(COPY_MS),
+	struct member_snapshot stream = { .deadline = kept->deadline,
 					  .allow_degraded = true,
 					  .file = path };
 
@@ -198,7 +198,10 @@ int kept_data_check(const struct discovery *view, const char *run, struct err *e
 	scoped(snapshot) struct snapshot copy = { .file.fd = -1 };
 	struct kept_data kept;
 
-	return kept_data_find(view, run, &kept, err) ? -1 : copy_complete(&kept, &copy, err);
+	if (kept_data_find(view, run, &kept, err))
+		return -1;
+	kept.deadline = deadline_in(CHECK_MS);
+	return copy_complete(&kept, &copy, err);
 }
 
 int kept_data_snapshot(const struct discovery *view, const char *run,

@@ -13,7 +13,8 @@ struct kept_data {
 	const char *run;
 	struct member members[CLUSTER_MEMBERS_MAX]; /* with the directories of the kept data */
 	struct history_end ends[CLUSTER_MEMBERS_MAX];
-	size_t newest; /* see kept_data_choose() */
+	size_t newest;     /* see kept_data_choose() */
+	uint64_t deadline; /* for copies of the database */
 };
 
 /*
@@ -41,7 +42,7 @@ int kept_data_entries(const struct kept_data *kept, uint64_t after,
 		      int (*each)(void *arg, const struct wal_entry *entry, struct err *err),
 		      void *arg, struct err *err);
 
-/* Reads the kept data as a rollback does.  -1: CORRUPT (it is of no use), or a node's error. */
+/* Reads it as a rollback does, for 10 s at most.  -1: CORRUPT (it is of no use), or a node's. */
 int kept_data_check(const struct discovery *view, const char *run, struct err *err);
 
 /*

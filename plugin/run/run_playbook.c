@@ -84,11 +84,13 @@ static bool check_rollback(const struct plan *plan, const struct discovery *view
 {
 	struct err why = ERR_INIT;
 
-	if (plan_check_old_data(plan, plan->ctx.run, view->fleet, &why)
-		    ? why.code != ERR_UNSAFE
-		    : has_served || !kept_data_check(view, plan->ctx.run, &why) ||
-			      why.code != ERR_CORRUPT)
+	if (!plan_check_old_data(plan, plan->ctx.run, view->fleet, &why) &&
+	    (has_served || !kept_data_check(view, plan->ctx.run, &why)))
 		return true;
+	if (why.code != ERR_UNSAFE && why.code != ERR_CORRUPT) {
+		print_notice("The old data was not checked.  A rollback does that first.");
+		return true;
+	}
 	print_notice("This %s cannot be undone: not every node had usable data before it.",
 		     plan->ctx.playbook);
 	log_at(1, "%s", why.text);

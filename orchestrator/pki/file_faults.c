@@ -188,13 +188,15 @@ static void add_manifest_fault(const struct search *s, const char *path, const c
 		what = arena_printf(s->arena, "has no container called %s", pod);
 	else if (text)
 		what = arena_printf(s->arena, "is damaged (%s)", why.text);
-	if (text && strstr(text, pod) && s->facts->count == 1 && !s->facts->newest)
-		fault.advice =
-			arena_printf(s->arena,
-				     "correct that file, for nothing else has its edits.  For "
-				     "kubeadm's, which lacks "
-				     "them, name the node: kubectl etcd-backup repair files %s",
-				     s->files->name);
+	bool has_donor = s->facts->newest;
+	for (size_t i = 0; i < s->facts->count; i++)
+		has_donor = has_donor || find_manifest(&s->facts->hosts[i].files, pod);
+	if (text && strstr(text, pod) && !has_donor)
+		fault.advice = arena_printf(s->arena,
+					    "correct that file, for nothing else has its edits.  "
+					    "To do without them, name "
+					    "the node: kubectl etcd-backup repair files %s",
+					    s->files->name);
 	if (copy) {
 		what = arena_printf(s->arena, "%s, but %s %s", what,
 				    used ? "kubelet uses" : "there is a copy in", copy);

@@ -310,14 +310,12 @@ static void test_evidence_and_risk(void)
 static void test_the_only_manifest_is_not_replaced_for_a_typo(void)
 {
 	scoped(file_facts) struct file_facts *facts =
-		make_facts("sed -i '7s/^ //' 0/$m/kube-scheduler.yaml", NULL);
+		make_facts("sed -i '7s/^ //' [0-9]/$m/kube-scheduler.yaml", NULL);
 
-	facts->count = 1;
 	facts->newest = NULL;
 	facts->newest_is_signed = false;
 	file_faults_find(facts);
 	CHECK_HAS(facts->hosts->faults->advice, "correct that file...repair files cp-0");
-	facts->count = HOSTS;
 }
 
 static void test_key_ids_of_an_api_server(void)

@@ -162,6 +162,9 @@ cramped() {
 	refute_output --partial DAMAGED
 	assert_line --regexp '^hint: .*--skip-hash-check'
 	plugin verify "$WORK/db" --skip-hash-check
+	truncate -s 8K "$WORK/db"
+	truncate -r "$NODE/etcd-data/member/snap/db" "$WORK/db"
+	run -6 plugin verify "$WORK/db"
 }
 
 @test "a data directory with a damaged WAL is not intact, but one without a WAL is" {

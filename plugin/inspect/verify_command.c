@@ -1,6 +1,7 @@
 /*
  * verify: reads a whole snapshot, and what was saved beside it, and compares it with its metadata.
  */
+#include "cluster/live_snapshot.h"
 #include "pitr/verify_wal.h"
 #include "pki/verify_pki.h"
 #include "plugin/cli/options.h"
@@ -55,9 +56,10 @@ static bool is_bare_database(const struct snapshot *snapshot)
 	scoped(fd) int fd = open(snapshot->shown, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	const off_t size =
 		snapshot->plain_file && !snapshot->has_metadata ? lseek(fd, 0, SEEK_END) : 0;
-	scoped(bolt_map) struct bolt_map map = { 0 };
+	const struct snapshot_file file = { .fd = fd, .db_size = (uint64_t)size };
+	scoped(live_database) struct live_database read = LIVE_DATABASE_INIT;
 
-	return size > 0 && size % 512 == 0 && !bolt_map_open(fd, (uint64_t)size, &map, NO_ERR);
+	return size > 0 && size % 512 == 0 && !live_database_read(&file, &read, NO_ERR);
 }
 
 /* Without the nodes there is no CA to compare with. */

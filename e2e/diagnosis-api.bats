@@ -28,7 +28,8 @@ says() { { look 2>&1 || true; } | grep -E "$1"; }
 @test "a Secret that the API server cannot read is named" {
 	defer etcdctl del /registry/secrets/default/db
 	etcdctl put /registry/secrets/default/db "k8s:enc:aescbc:v1:lost:$(printf %048d 0)"
-	wait_for 60 "the finding" says 'cannot read all secrets.*default/db' || look
+	wait_for 60 "the finding" says 'cannot read all secrets.*default/db' ||
+		fail "$(look 2>&1)"
 }
 
 @test "an API server that does not get ready: a wrong address of etcd is named" {
@@ -37,7 +38,7 @@ says() { { look 2>&1 || true; } | grep -E "$1"; }
 	in_node cp $file "$WORK/right"
 	defer in_node cp "$WORK/right" $file
 	in_node sed -i "s/:$ETCD_PORT/:$port/; s/=$API_PORT/=$port/" $file
-	says "its flags do not lead to etcd.*$port" || look
+	says "its flags do not lead to etcd.*$port" || fail "$(look 2>&1)"
 }
 
 @test "an API server that lists what etcd has lost is named" {
@@ -50,7 +51,8 @@ says() { { look 2>&1 || true; } | grep -E "$1"; }
 	rm -r "$NODE/etcd-data"
 	mv "$WORK/older" "$NODE/etcd-data"
 	etcd_start
-	wait_for 120 "the finding" says 'it lists /registry/configmaps/default/lost' || look
+	wait_for 120 "the finding" says 'it lists /registry/configmaps/default/lost' ||
+		fail "$(look 2>&1)"
 }
 
 @test "an API server that does not get ready: a Secret that it cannot read is named" {
@@ -61,5 +63,6 @@ says() { { look 2>&1 || true; } | grep -E "$1"; }
 	etcdctl endpoint health || etcd_start # it ends with the test that has restarted it
 	etcdctl put /registry/secrets/default/db "k8s:enc:aescbc:v1:lost:$(printf %048d 0)"
 	background "$WORK/api.log" "${command[@]}"
-	wait_for 120 "the finding" says 'cannot read all secrets.*default/db' || look
+	wait_for 120 "the finding" says 'cannot read all secrets.*default/db' ||
+		fail "$(look 2>&1)"
 }

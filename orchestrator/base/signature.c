@@ -63,6 +63,16 @@ static const EVP_MD *digest_for(const EVP_PKEY *key)
 	return EVP_PKEY_is_a(key, "ED25519") ? NULL : EVP_sha256();
 }
 
+static int fingerprint(const X509 *cert, char out[SHA256_TEXT])
+{
+	uint8_t sum[SHA256_SIZE];
+
+	if (!X509_digest(cert, EVP_sha256(), sum, NULL))
+		return -1;
+	digest_hex(sum, sizeof(sum), out);
+	return 0;
+}
+
 int signature_chain(const struct certificate *by, struct buf *out, struct err *err)
 {
 	scoped(held) struct held held = { .certs = read_certificates(buf_str(&by->cert)),
@@ -83,14 +93,10 @@ int signature_issuer(const char *cert, const char *cas, char out[SHA256_TEXT])
 {
 	scoped(held) struct held held = { .certs = read_certificates(cert),
 					  .cas = read_certificates(cas) };
-	uint8_t sum[SHA256_SIZE];
 
-	if (!find_chain(&held) ||
-	    !X509_digest(sk_X509_value(held.chain, sk_X509_num(held.chain) - 1), EVP_sha256(), sum,
-			 NULL))
+	if (!find_chain(&held))
 		return -1;
-	digest_hex(sum, sizeof(sum), out);
-	return 0;
+	return fingerprint(sk_X509_value(held.chain, sk_X509_num(held.chain) - 1), out);
 }
 
 int signature_make(const struct certificate *by, const struct buf *data, struct buf *out,
@@ -129,14 +135,12 @@ static int check_chain(const char *pem, struct checked_chain *out)
 	X509 *cert = sk_X509_value(held.certs, 0);
 	X509 *ca = sk_X509_value(held.certs, sk_X509_num(held.certs) - 1);
 	struct checked_chain chain = { .key = cert ? X509_get0_pubkey(cert) : NULL };
-	uint8_t sum[SHA256_SIZE];
 
 	if (!chain.key || !X509_add_cert(held.cas, ca, X509_ADD_FLAG_UP_REF) ||
-	    !find_chain(&held) || !X509_digest(ca, EVP_sha256(), sum, NULL) ||
+	    !find_chain(&held) || fingerprint(ca, chain.ca) ||
 	    !X509_NAME_oneline(X509_get_subject_name(cert), chain.name, sizeof(chain.name)) ||
 	    !EVP_PKEY_up_ref(chain.key))
 		return -1;
-	digest_hex(sum, sizeof(sum), chain.ca);
 	chain.pem = mem_strdup(pem);
 	free(out->pem);
 	EVP_PKEY_free(out->key);
@@ -191,16 +195,12 @@ int signature_key_owner(const char *bundle, const char *key, char out[SHA256_TEX
 	scoped(held) struct held held = { .certs = read_certificates(bundle),
 					  .md = EVP_MD_CTX_new(),
 					  .bio = BIO_new_mem_buf(key, -1) };
-	uint8_t sum[SHA256_SIZE];
 
 	held.key = held.bio ? PEM_read_bio_PrivateKey(held.bio, NULL, NULL, no_password) : NULL;
 	for (int i = 0; held.key && held.md && i < sk_X509_num(held.certs); i++) {
 		const X509 *cert = sk_X509_value(held.certs, i);
-		if (!key_signs_for(held.key, cert, held.md) ||
-		    !X509_digest(cert, EVP_sha256(), sum, NULL))
-			continue;
-		digest_hex(sum, sizeof(sum), out);
-		return 0;
+		if (key_signs_for(held.key, cert, held.md) && !fingerprint(cert, out))
+			return 0;
 	}
 	return -1;
 }

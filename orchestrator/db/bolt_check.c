@@ -126,9 +126,8 @@ int bolt_check(const struct bolt_map *map, const struct bolt_visitor *also, stru
 	c.info.meta = meta == &map->metas[1];
 	for (int i = 0; i < 2; i++)
 		c.info.meta_bad[i] = map->metas[i].bad;
-	if (mark_used_pages(&c, 0, 2, err) || bolt_walk(map, NULL, &visitor, err))
-		return -1;
-	if (meta->freelist != BOLT_NO_FREELIST && check_freelist(&c, meta->freelist, err))
+	if (mark_used_pages(&c, 0, 2, err) || bolt_walk(map, NULL, &visitor, err) ||
+	    (meta->freelist != BOLT_NO_FREELIST && check_freelist(&c, meta->freelist, err)))
 		return -1;
 	*out = c.info;
 	return 0;

@@ -357,10 +357,9 @@ static int read_user(const struct files *files, const struct kube_settings *sett
 	if (c->cert.len && !c->key.len)
 		return err_set(err, ERR_CONFIG,
 			       "user \"%s\" has a client certificate without its key", c->user);
-	if (read_token(file, map, c, err) || read_password(map, c, err))
-		return -1;
-	if (is_set(map, "auth-provider") &&
-	    read_auth_provider(tree_get(map, "auth-provider"), c, err))
+	if (read_token(file, map, c, err) || read_password(map, c, err) ||
+	    (is_set(map, "auth-provider") &&
+	     read_auth_provider(tree_get(map, "auth-provider"), c, err)))
 		return -1;
 	if (c->tls && is_set(map, "exec") && !c->token.len && !c->password.len && !c->cert.len)
 		c->exec = tree_get(map, "exec");

@@ -124,10 +124,9 @@ static int job_check_store(struct node *node, void *arg, struct err *err)
 	struct stored_wal *stored = &attempt->stored;
 
 	(void)node;
-	if (stored_wal_read(f, stored, err))
-		return -1;
-	if (stored->base && stored->newest->chain == f->segment.chain &&
-	    stored_wal_fill_holes(f, stored, err))
+	if (stored_wal_read(f, stored, err) ||
+	    (stored->base && stored->newest->chain == f->segment.chain &&
+	     stored_wal_fill_holes(f, stored, err)))
 		return -1;
 	if (!stored->base || stored->newest->chain != f->segment.chain || stored->span.broken ||
 	    stored->newest->last < f->segment.last)

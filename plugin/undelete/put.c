@@ -89,10 +89,9 @@ static int write_items(struct run *run, struct err *err)
 		while (end < order.count && end - first < HTTP_STREAMS_MAX &&
 		       item_rank(order.list[end]) == item_rank(order.list[first]))
 			end++;
-		if (first && needs_catching_up(order.list[first - 1], order.list[first]) &&
-		    probe_pause(run->u->node, CATCH_UP_MS, err))
-			return -1;
-		if (write_batch(run, order.list + first, end - first, err))
+		if ((first && needs_catching_up(order.list[first - 1], order.list[first]) &&
+		     probe_pause(run->u->node, CATCH_UP_MS, err)) ||
+		    write_batch(run, order.list + first, end - first, err))
 			return -1;
 	}
 	return 0;

@@ -66,10 +66,9 @@ struct store_s3 *store_s3_new(const char *place, const struct store_s3_dialect *
 
 static int write_page_query(const char *prefix, const char *token, struct buf *out)
 {
-	if (token && (buf_adds(out, "continuation-token=") || sigv4_encode(out, token, false) ||
-		      buf_adds(out, "&")))
-		return -1;
-	if (buf_adds(out, "delimiter=%2F&encoding-type=url&list-type=2&max-keys=1000&prefix="))
+	if ((token && (buf_adds(out, "continuation-token=") || sigv4_encode(out, token, false) ||
+		       buf_adds(out, "&"))) ||
+	    buf_adds(out, "delimiter=%2F&encoding-type=url&list-type=2&max-keys=1000&prefix="))
 		return -1;
 	return sigv4_encode(out, prefix, false);
 }

@@ -157,7 +157,8 @@ class Round:
         self.give_back_the_addresses()
         lost = self.result["lost"] = judge.all_is_well(self.may_be_lost)
         eventually(5, judge.no_revision_went_back, repaired if empties else start)
-        if not empties:
+        # Kubernetes takes the pods of workers that it does not hear from out of their Services.
+        if not empties and "balancer-off" not in self.result["failures"]:
             judge.applications_are_unharmed(watched_since)
         for check in self.checks:
             check()

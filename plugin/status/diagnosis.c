@@ -984,6 +984,12 @@ static bool find_idle_components(struct rules *r)
 		};
 		add_fault(r, FINDING_HOST, h, &fault);
 	}
+	const struct fault cut_off = {
+		"no worker is Ready", NULL,
+		"check that their kubelets run, and reach the API's address"
+	};
+	if (r->facts->has_lost_workers)
+		add_fault(r, FINDING_HOST, NULL, &cut_off);
 	return false;
 }
 

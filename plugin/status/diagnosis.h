@@ -86,6 +86,7 @@ struct facts {
 	const char *write_fault,
 		*write_fault_advice; /* why an API server that is ready refuses writes */
 	const char *endpoint_fault;  /* why the kubeconfig's address does not answer */
+	bool has_lost_workers;       /* there are some, and none of them is Ready */
 
 	const char *file;                /* a snapshot that the user has named instead of a store */
 	const char *store, *store_fault; /* its URL; why it cannot be read */

@@ -326,6 +326,7 @@ void status_facts(const struct status *s, const struct status_settings *settings
 		.full_advice = s->full_advice,
 		.write_fault = refused->code ? refused->text : NULL,
 		.write_fault_advice = refused->hint,
+		.has_lost_workers = s->workers && !s->workers_ready,
 		.endpoint_fault = s->endpoint_err.code ? s->endpoint_err.text : NULL,
 		.now = s->now,
 		.dispute = s->dispute,

@@ -266,6 +266,8 @@ static void test_objects(void)
 static void test_api(void)
 {
 	BEGIN("SSS");
+	f.has_lost_workers = true;
+	EXPECT(&f, "host: ~");
 	f.endpoint_fault = "connection refused";
 	EXPECT(&f, "endpoint: ~");
 	f.hosts[1].api_fault = "HTTP 500";

@@ -32,6 +32,7 @@ unfinished_run() {
 	in_node cp -a /etc/kubernetes/etcd-backup/{$RUN,$finished}
 	in_node touch /etc/kubernetes/etcd-backup/$finished/committed
 	run -0 at_terminal '' runs --nodes cp-1=127.0.0.1
+	assert_line --regexp 'RUN +COMMAND +STATE +OLD-DATA '
 	assert_line --regexp "$RUN .* resume"
 	assert_line --regexp "$finished .* done"
 	run -0 --separate-stderr on_node resume -o name

@@ -243,5 +243,6 @@ int blank_check_old_are_gone(struct node *node, const struct play_ctx *ctx, uint
 		return 0;
 	err_set(err, ERR_UNSAFE, "an old control plane still answers, at %s", place);
 	return err_hint(err, "if it works, do not rebuild: kubectl etcd-backup help disaster.  "
-			     "Else switch it off.  If something else answers there: --assume-down");
+			     "Else switch it off.  If something else answers there: --assume-down. "
+			     " For a rehearsal, use hosts that cannot reach it");
 }

@@ -239,7 +239,7 @@ void rebuild_check(const struct rebuild_settings *settings, struct rebuild *r, s
 {
 	struct err api = ERR_INIT, workers = ERR_INIT;
 
-	if (r->ca_voucher) {
+	if (r->ca_voucher && !r->is_rehearsal) { /* only its hosts must not reach the real one */
 		check_api_is_gone(settings->plan->discover->kube, &api);
 		preflight_add(checks, "old-api", &api);
 	}

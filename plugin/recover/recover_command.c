@@ -431,8 +431,11 @@ static int repair_all(struct recover *r, struct err *err)
 			tree_set_bool(r->arena, r->tried, repair.key, true);
 			continue;
 		}
-		if (status && status != err_status(ERR_ALARM))
+		if (status && status != err_status(ERR_ALARM)) {
+			if (!err->hint[0] && err->code != ERR_CANCELLED && err->code != ERR_UNSAFE)
+				err_hint(err, "when that cause is gone, run recover again");
 			return status;
+		}
 		if (status && err->code) /* it is done, and the next look shows what is left */
 			print_warning("%s%s%s", err->text, err->hint[0] ? "; " : "", err->hint);
 		if (status && err->cause == CAUSE_MISSING && text_same(repair.words[1], "undelete"))

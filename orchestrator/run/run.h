@@ -17,7 +17,7 @@ struct run_type {
 
 	const char *done;      /* in its result: "restored" */
 	const char *done_text; /* the same in its report, as a sentence */
-	const char *undone;    /* after "All changes were undone: " */
+	const char *undone;    /* after "The run was undone: " */
 	const char *next;      /* what to do when it is done, as a sentence */
 
 	/*

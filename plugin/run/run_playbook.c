@@ -192,7 +192,7 @@ static void say_outcome(enum play_outcome outcome, bool committed, bool can_roll
 		if (play_note_error(&plan->ctx))
 			print_notice("All changes were undone, but the cluster is NOT as it was.");
 		else if (plan->type.undone)
-			print_notice("All changes were undone: %s.", plan->type.undone);
+			print_notice("The run was undone: %s.", plan->type.undone);
 		else
 			print_notice("All changes were undone: %s as it was.",
 				     plan->ctx.quorum_lost ? "each remaining node is"

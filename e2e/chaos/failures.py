@@ -278,6 +278,10 @@ FAILURES = {failure.name: failure for failure in [
 
 
 def go_together(one, other):
+    if SIZE == 1 and "member-damaged" in (one.name, other.name) and \
+            any(failure.remedy or failure.name in ("system-objects-deleted", "locked-out")
+                for failure in (one, other)):
+        return False  # A known limit, see docs/reliability.md: no history is left to read.
     return not one.is_alone and not other.is_alone and \
         (not one.group or one.group != other.group) and \
         (one.members + other.members < SIZE or not one.members or not other.members)

@@ -71,8 +71,9 @@ static void add_evidence(struct rules *r, struct finding *f, const struct host_f
 
 	while (f->evidence[at])
 		at++;
+	const char *label = host ? TEXT(r, "%s: ", host->name) : "";
 	if (text && at < EVIDENCE_MAX)
-		f->evidence[at] = host ? TEXT(r, "%s: %s", host->name, text) : text;
+		f->evidence[at] = strstr(text, label) == text ? text : TEXT(r, "%s%s", label, text);
 }
 
 /* A finding about the members as a whole, with the state of each as its evidence. */
@@ -370,6 +371,10 @@ static bool find_start_faults(struct rules *r)
 				  &h->layers[layer])
 				->may_pass = !is_of_start;
 	}
+	if (found && !r->out->has_quorum && r->out->count)
+		add_evidence(
+			r, r->out->findings, NULL,
+			"etcd does not serve, and more may be wrong: run recover after the fix");
 	return found && !r->out->has_quorum;
 }
 

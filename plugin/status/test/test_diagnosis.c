@@ -235,8 +235,10 @@ static void test_files_come_before_the_data(void)
 	EXPECT(&f, "files: -; certificates: -");
 	f = facts_of(arena, "LDD");
 	f.hosts[0].layers[LAYER_MANIFEST] =
-		(struct fault){ "no start", "--force-new-cluster", "fix it" };
+		(struct fault){ "no start", "cp-1: --force-new-cluster", "fix it" };
 	EXPECT(&f, "start: -");
+	CHECK_STR(found.findings->evidence[0], "cp-1: --force-new-cluster");
+	CHECK_HAS(found.findings->evidence[1], "etcd does not serve...run recover");
 	f = facts_of(arena, "SSX");
 	f.hosts[2].layers[LAYER_MANIFEST] =
 		(struct fault){ "no start", "a port is taken", "fix it" };

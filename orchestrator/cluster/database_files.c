@@ -319,8 +319,8 @@ size_t database_files_print(const struct discovery *d, const char *nodes)
 			newest = !newest || f->written_at > newest->written_at ? f : newest;
 		}
 	if (newest)
-		log_notice("To save the newest as a snapshot: kubectl etcd-backup save left.db "
-			   "--member %s --database %s%s%s",
+		log_notice("To save the newest file, though a store may have later data: kubectl "
+			   "etcd-backup save left.db --member %s --database %s%s%s",
 			   newest->node->name, newest->path, nodes ? " --nodes " : "",
 			   nodes ? nodes : "");
 	return count;

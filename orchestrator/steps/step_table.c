@@ -49,7 +49,7 @@ const struct step_type step_types[] = {
 	{ "build-member", "drop-member",
 	  "restoring the snapshot into a directory beside the live data", STEP_CHANGES,
 	  SECONDS(1800), SECONDS(6 * 3600), .run = step_build_member },
-	{ "drop-member", "build-member", "removing the restored member", STEP_CHANGES, SECONDS(60),
+	{ "drop-member", "build-member", "removing the staged files", STEP_CHANGES, SECONDS(60),
 	  SECONDS(600), .run = step_drop_member },
 	/* these two need no undo: what they write goes with the member, and with the lock */
 	{ "sync-member", NULL, "writing the restored member to disk", STEP_WRITES, SECONDS(1800),
@@ -144,7 +144,7 @@ const struct step_type step_types[] = {
 	  SECONDS(300), SECONDS(1800), .run = step_make_certs },
 	{ "restart-down", NULL, "restarting the pods of all hosts whose member does not serve",
 	  STEP_CHANGES, SECONDS(600), SECONDS(1800), .run = step_restart_down },
-	{ "restart-in-turn", NULL, "restarting the pods of the other hosts, one host at a time",
+	{ "restart-in-turn", NULL, "restarting the remaining pods, one host at a time",
 	  STEP_CHANGES, SECONDS(600), SECONDS(1800), .run = step_restart_in_turn },
 	{ "check-repaired", NULL,
 	  "checking that a write is accepted, and that the controllers lead", STEP_READS,

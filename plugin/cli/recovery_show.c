@@ -35,7 +35,7 @@ static void show_times(struct arena *arena, const struct recovery *m)
 		when = arena_printf(arena, ", or up to %.1f s later",
 				    (double)(found->next_ms - second_ms) / 1000);
 	else if (found->time_ms && m->entries && !found->target_ms)
-		when = ", or later";
+		when = " at the earliest";
 	if (found->target_ms)
 		print_plan_line("target", "%s (%s)", recovery_time_text(arena, found->target_ms),
 				day_zone_age(arena, found->target_ms));

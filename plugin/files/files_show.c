@@ -79,8 +79,7 @@ void files_show(const struct files_settings *settings, const struct files *f, bo
 		show_host(f, f->hosts[k], wide);
 	print_notice("The run:");
 	if (f->at_once)
-		print_plan_line("at once", "%s: etcd there does not serve, or cannot be asked",
-				f->at_once);
+		print_plan_line("at once", "%s, unless etcd there turns out to serve", f->at_once);
 	if (f->in_turn)
 		print_plan_line("one by one", "%s", f->in_turn);
 	if (f->breaks_quorum)

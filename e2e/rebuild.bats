@@ -100,6 +100,8 @@ protect_and_use() {
 	attempt undeleted bare undelete configmap/deleted -n default --yes
 
 	put_configmap damaged 'just before'
+	wait_for 30 'the write in the database' on rb-old 'grep -q "just before" /var/lib/etcd/*/*/db'
+	sleep 1 # for its meta page: until then, only the WAL that is destroyed next has this write
 	damage_wal rb-old
 	bare restore --at last --yes
 	wait_for 180 "the new timeline's WAL" ships "$(date -u +%FT%TZ)"

@@ -84,14 +84,16 @@ static void add_node(struct buf *text, const struct progress *p, size_t i, uint6
 static void add_api(struct buf *text, const struct play_ctx *ctx)
 {
 	const struct api_down down = progress_api_down(ctx);
+	/* While one node is repaired, the others may serve. */
+	const char *label = cluster_host_count(ctx->cluster) == 1 ? "its API server" : "API";
 
 	if (!down.from)
-		add_line(text, "  %-20s not stopped", "API");
+		add_line(text, "  %-20s not stopped", label);
 	else if (!down.until)
-		add_line(text, "  %-20s down for %llu s", "API",
+		add_line(text, "  %-20s down for %llu s", label,
 			 (unsigned long long)(now_ms() - down.from) / 1000);
 	else
-		add_line(text, "  %-20s up again, after %.1f s", "API",
+		add_line(text, "  %-20s up again, after %.1f s", label,
 			 (double)(down.until - down.from) / 1000);
 }
 

@@ -617,7 +617,7 @@ int pitr_plan(struct pitr *p, const struct discovery *cluster, struct err *err)
 		*err = p->no_snapshot;
 		return -1;
 	}
-	err_set(err, ERR_UNSAFE, "no member has a database of this cluster left");
+	err_set(err, ERR_UNSAFE, "no database of this cluster can be read on any member");
 	return err_hint(err,
 			"name a snapshot, or add --from URL: the members' WALs may go on from it");
 }

@@ -63,8 +63,8 @@ assert_all_is_well() {
 }
 
 @test "a late answer is refused, and a resumed run looks at the files again" {
-	on "$THIRD_NODE" "rm $K/manifests/kube-scheduler.yaml"
-	for repair in files certs; do
+	for repair in certs files; do
+		[[ $repair = certs ]] || on "$THIRD_NODE" "rm $K/manifests/kube-scheduler.yaml"
 		until_question repair $repair "$THIRD_NODE" --nodes "$NODES"
 		on "$THIRD_NODE" "mkdir -p $K/etcd-backup/$OTHER_RUN"
 		answer "kind-$CLUSTER"

@@ -1,6 +1,4 @@
-/*
- * main: finds the command that was typed, runs it and returns its exit status.
- */
+/* main: finds the command that was typed, runs it and returns its exit status. */
 #include "base/linux.h"
 #include "plugin/cli/complete.h"
 #include "plugin/cli/help.h"

@@ -1,6 +1,4 @@
-/*
- * journal_read: reads the journals of earlier runs.
- */
+/* journal_read: reads the journals of earlier runs. */
 #include "base/buf.h"
 #include "base/file.h"
 #include "base/json.h"

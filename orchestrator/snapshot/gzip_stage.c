@@ -1,6 +1,4 @@
-/*
- * gzip_stage: gzip in a stream.  See compress.h.
- */
+/* gzip_stage: gzip in a stream.  See compress.h. */
 #include "base/mem.h"
 #include "snapshot/compress.h"
 

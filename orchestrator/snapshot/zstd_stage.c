@@ -1,6 +1,4 @@
-/*
- * zstd_stage: zstd in a stream.  See compress.h.
- */
+/* zstd_stage: zstd in a stream.  See compress.h. */
 #include "base/mem.h"
 #include "snapshot/compress.h"
 

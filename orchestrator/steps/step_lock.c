@@ -1,6 +1,4 @@
-/*
- * step_lock: makes the run's directory on the node and locks the node; and removes both.
- */
+/* step_lock: makes the run's directory on the node and locks the node; and removes both. */
 #include "base/mem.h"
 #include "steps/paths.h"
 #include "steps/run_state.h"

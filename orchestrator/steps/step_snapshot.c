@@ -1,6 +1,4 @@
-/*
- * step_snapshot: sends the snapshot to the node, with a tool to restore it, and removes both.
- */
+/* step_snapshot: sends the snapshot to the node, with a tool to restore it, and removes both. */
 #include "base/mem.h"
 #include "snapshot/upload.h"
 #include "steps/paths.h"

@@ -1,6 +1,4 @@
-/*
- * step_table: every step that a playbook can use.
- */
+/* step_table: every step that a playbook can use. */
 #include "steps/step.h"
 
 #include "steps/join.h"

@@ -1,6 +1,4 @@
-/*
- * retention_parse: reads the rules of retention.h from text.
- */
+/* retention_parse: reads the rules of retention.h from text. */
 #include "store/retention.h"
 
 #include "base/text.h"

@@ -1,6 +1,4 @@
-/*
- * list: the snapshots of a store, newest first.
- */
+/* list: the snapshots of a store, newest first. */
 #include "pitr/wal_archive.h"
 #include "plugin/catalog/list_print.h"
 #include "plugin/cli/options.h"

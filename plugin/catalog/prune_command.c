@@ -1,6 +1,4 @@
-/*
- * prune: removes the snapshots that no rule keeps.
- */
+/* prune: removes the snapshots that no rule keeps. */
 #include "plugin/cli/options.h"
 
 static int cmd_prune(const struct options *opts, struct err *err)

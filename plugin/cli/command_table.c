@@ -1,6 +1,4 @@
-/*
- * command_table: all commands, in help order.  Each is defined at the end of its own file.
- */
+/* command_table: all commands, in help order.  Each is defined at the end of its own file. */
 #include "plugin/cli/options.h"
 
 extern const struct command init_command, status_command, save_command, list_command, drill_command,

@@ -1,6 +1,4 @@
-/*
- * completion: makes shells complete the command line; complete.c answers them.
- */
+/* completion: makes shells complete the command line; complete.c answers them. */
 #include "plugin/cli/options.h"
 
 #include <errno.h>

@@ -1,6 +1,4 @@
-/*
- * options: the flags that many commands share, as `kubectl options`.
- */
+/* options: the flags that many commands share, as `kubectl options`. */
 #include "plugin/cli/help.h"
 
 static int cmd_options(const struct options *opts, struct err *err)

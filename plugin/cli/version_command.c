@@ -1,6 +1,4 @@
-/*
- * version: needs no cluster.
- */
+/* version: needs no cluster. */
 #include "plugin/cli/options.h"
 #include "plugin/cli/version.h"
 

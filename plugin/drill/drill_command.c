@@ -1,6 +1,4 @@
-/*
- * drill: restores a snapshot into a temporary cluster, tests it, removes it and writes a report.
- */
+/* drill: restores a snapshot into a temporary cluster, tests it, removes it and writes a report. */
 #include "plugin/cli/options.h"
 
 static void publish_outcome(const struct options *opts, const struct drill *drill, int status,

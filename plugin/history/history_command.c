@@ -1,6 +1,4 @@
-/*
- * history: what has changed in the cluster, and when.
- */
+/* history: what has changed in the cluster, and when. */
 #include "cluster/member_state.h"
 #include "plugin/cli/options.h"
 #include "plugin/history/history.h"

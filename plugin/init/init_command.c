@@ -1,6 +1,4 @@
-/*
- * init: sets up all of a cluster's backups, and proves that they work.
- */
+/* init: sets up all of a cluster's backups, and proves that they work. */
 #include "base/crypto.h"
 #include "base/file.h"
 #include "cluster/cluster_uid.h"

@@ -1,6 +1,4 @@
-/*
- * diff: how two snapshots differ, or a snapshot and the cluster as it is now.
- */
+/* diff: how two snapshots differ, or a snapshot and the cluster as it is now. */
 #include "cluster/cluster_uid.h"
 #include "cluster/live_snapshot.h"
 #include "cluster/member_state.h"

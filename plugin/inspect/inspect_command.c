@@ -1,6 +1,4 @@
-/*
- * inspect: what is in a snapshot.  Needs no cluster and no etcd.
- */
+/* inspect: what is in a snapshot.  Needs no cluster and no etcd. */
 #include "cluster/unlisted_members.h"
 #include "plugin/cli/options.h"
 #include "plugin/inspect/inspect_print.h"

@@ -1,6 +1,4 @@
-/*
- * rebuild: makes blank hosts the control planes of a cluster whose own are gone.
- */
+/* rebuild: makes blank hosts the control planes of a cluster whose own are gone. */
 #include "base/file.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/profile.h"

@@ -1,6 +1,4 @@
-/*
- * replace: gives one control plane a new etcd member, or a new machine, while the others serve.
- */
+/* replace: gives one control plane a new etcd member, or a new machine, while the others serve. */
 #include "plugin/cli/options.h"
 #include "plugin/replace/replace.h"
 #include "plugin/restore/plan_document.h"

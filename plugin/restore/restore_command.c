@@ -1,6 +1,4 @@
-/*
- * restore: puts one snapshot back on every member at once.
- */
+/* restore: puts one snapshot back on every member at once. */
 #include "plugin/cli/options.h"
 #include "plugin/restore/new_base.h"
 #include "plugin/restore/plan_document.h"

@@ -1,6 +1,4 @@
-/*
- * playbook: shows exactly the text that will run.
- */
+/* playbook: shows exactly the text that will run. */
 #include "plugin/cli/options.h"
 
 static int cmd_playbook(const struct options *opts, struct err *err)

@@ -1,6 +1,4 @@
-/*
- * resume: finishes a run that stopped half-way, or undoes it.
- */
+/* resume: finishes a run that stopped half-way, or undoes it. */
 #include "cluster/member_state.h"
 #include "play/journal.h"
 #include "plugin/run/choose_run.h"

@@ -1,6 +1,4 @@
-/*
- * runs: lists the runs, and removes the old data and the state files that one has kept.
- */
+/* runs: lists the runs, and removes the old data and the state files that one has kept. */
 #include "plugin/run/choose_run.h"
 
 static void show_clean(struct operation_ctx *c)

@@ -1,6 +1,4 @@
-/*
- * keygen: generates a key for encrypting snapshots.
- */
+/* keygen: generates a key for encrypting snapshots. */
 #include "plugin/cli/options.h"
 #include "snapshot/age/age_keyfile.h"
 

@@ -1,6 +1,4 @@
-/*
- * save: writes a snapshot of one member (or each) and its metadata to a file or a store.
- */
+/* save: writes a snapshot of one member (or each) and its metadata to a file or a store. */
 #include "base/json.h"
 #include "cluster/cluster_uid.h"
 #include "cluster/database_files.h"

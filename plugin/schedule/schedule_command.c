@@ -1,6 +1,4 @@
-/*
- * schedule: prints what makes regular saves: a CronJob, or systemd units.
- */
+/* schedule: prints what makes regular saves: a CronJob, or systemd units. */
 #include "cluster/earlier_nodes.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/version.h"

@@ -1,6 +1,4 @@
-/*
- * discover: shows the members and where their data is.
- */
+/* discover: shows the members and where their data is. */
 #include "cluster/member_state.h"
 #include "plugin/cli/options.h"
 

@@ -1,6 +1,4 @@
-/*
- * status_backup: which snapshots of a store status speaks of.
- */
+/* status_backup: which snapshots of a store status speaks of. */
 #include "plugin/status/status.h"
 
 #include "plugin/catalog/growth.h"

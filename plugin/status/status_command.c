@@ -1,6 +1,4 @@
-/*
- * status: shows the members' health and the age of the newest snapshot.
- */
+/* status: shows the members' health and the age of the newest snapshot. */
 #include "plugin/cli/options.h"
 #include "plugin/status/status_print.h"
 

@@ -1,6 +1,4 @@
-/*
- * A put goes round the API server's validation, so what that would refuse must be found here.
- */
+/* A put goes round the API server's validation, so what that would refuse must be found here. */
 #include "plugin/undelete/plan.h"
 
 #define SERVICES "/services/specs/"

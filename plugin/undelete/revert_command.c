@@ -1,6 +1,4 @@
-/*
- * revert: undoes a change of objects while the cluster serves.
- */
+/* revert: undoes a change of objects while the cluster serves. */
 #include "kube/object_diff.h"
 #include "plugin/cli/options.h"
 #include "plugin/history/history_diff.h"

@@ -1,6 +1,4 @@
-/*
- * undelete: brings deleted objects back while the cluster serves.
- */
+/* undelete: brings deleted objects back while the cluster serves. */
 #include "plugin/undelete/undelete.h"
 
 #include "plugin/cli/options.h"

@@ -1,6 +1,4 @@
-/*
- * store_s3: the driver of s3://bucket/prefix (store.h).  store_s3_put.c writes objects.
- */
+/* store_s3: the driver of s3://bucket/prefix (store.h).  store_s3_put.c writes objects. */
 #include "store/s3/store_s3_put.h"
 
 #include "base/log.h"

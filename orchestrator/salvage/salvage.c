@@ -127,6 +127,7 @@ static enum salvage_verdict judge_key(const struct salvage *s, struct salvaged_k
 	key->source = SOURCE_WAL;
 	key->value = (struct bolt_slice){ key->put, key->put_len };
 	key->stored.len = 0;
+	key->is_suspect = key->has_rival = false;
 	return holds[key->premise] && !s->has_alarm ? SALVAGE_CERTAIN : SALVAGE_DOUBTFUL;
 }
 
@@ -160,8 +161,9 @@ void salvage_judge(struct salvage *s)
 	}
 	qsort(doubtful, count, sizeof(void *), compare_names);
 	for (size_t i = 0; i < count; i++)
-		tree_addf(s->arena, s->doubtful, "%s, from %s",
-			  bolt_strdup(s->arena, doubtful[i]->name), sources[doubtful[i]->source]);
+		tree_addf(s->arena, s->doubtful, "%s, from %s%s",
+			  bolt_strdup(s->arena, doubtful[i]->name), sources[doubtful[i]->source],
+			  doubtful[i]->is_suspect ? "; its value may be damaged" : "");
 	s->is_complete = !s->lacks_end && !s->holes->first && !s->doubtful->first &&
 			 !s->counts[SALVAGE_EARLIER] && s->settings;
 }

@@ -85,17 +85,20 @@ static bool take_record(struct file *f, const struct bolt_element *e, enum salva
 	s->has_prefix = s->has_prefix || object_prefix_of(kv.bytes[1], s->prefix);
 	s->revision = revision > s->revision ? revision : s->revision;
 	spans_add(&s->known, position, salvage_position(revision + 1));
-	if (position == key->position && source != SOURCE_OLD_PAGE &&
-	    key->source != SOURCE_OLD_PAGE && bolt_compare(key->stored, e->value)) {
-		key->source = SOURCE_OLD_PAGE;
-		return key->is_suspect = true;
+	/* An old page may reach into one that has been used again, so a tree's copy is better. */
+	const bool is_copy = position == key->position, is_old = source == SOURCE_OLD_PAGE;
+	if (is_copy && !has_blank && !key->is_suspect && bolt_compare(key->stored, e->value)) {
+		key->has_rival = is_old == (key->source == SOURCE_OLD_PAGE);
+		key->is_suspect = key->has_rival || !is_old;
+		key->source = key->is_suspect ? SOURCE_OLD_PAGE : key->source;
+		if (key->has_rival)
+			return true;
 	}
-	if (position < key->position + !key->is_suspect)
+	if (position < key->position + !key->is_suspect || (is_copy && is_old && key->has_rival))
 		return true;
 	/* An earlier tree would have this record, had not a later write made it obsolete. */
-	const bool is_obsolete = position == key->position
-					 ? !key->is_live
-					 : spans_have(&s->compacted, position, position);
+	const bool is_obsolete =
+		is_copy ? !key->is_live : spans_have(&s->compacted, position, position);
 	if (!is_obsolete || source != SOURCE_SNAPSHOT || key->source != SOURCE_TREE ||
 	    !key->position)
 		*key = (struct salvaged_key){ kv.bytes[5],

@@ -110,7 +110,8 @@ static void judge(unsigned seed, const struct salvage *s, const struct etcd_db *
 		if (!value || (key && key->verdict && !bolt_compare(*value, key->value)))
 			continue;
 		lost++;
-		if (s->is_complete || is_readable(db, read, name))
+		const bool is_undecidable = key && key->verdict && key->has_rival;
+		if (s->is_complete || (is_readable(db, read, name) && !is_undecidable))
 			fault(seed, s->is_complete ? "complete, but without" : "readable, but lost",
 			      name);
 	}
@@ -128,6 +129,48 @@ static void read_wal(struct salvage *s, const char *member, uint64_t last)
 	wal_joined_choose(wal, 0);
 	wal_joined_seek(wal, below(4) ? below(last) : 0);
 	salvage_read_wal(s, wal, NO_ERR);
+}
+
+/* The pages of the tree, without anything that leads to them. */
+static uint8_t *orphans_of(const struct bolt_map *map)
+{
+	uint8_t *data = arena_alloc(arena, map->size);
+
+	for (size_t id = 2; id < map->size / PAGE; id++)
+		memcpy(data + id * PAGE, map->data + id * PAGE, in_tree[id] * PAGE);
+	return data;
+}
+
+/* A freed record whose overflow page now has a part of another value.  Few seeds draw that. */
+static void try_torn_copy(const struct etcd_db *db)
+{
+	const struct bolt_map *map = db->map;
+	const struct bolt_slice *value = NULL;
+	uint8_t *torn = orphans_of(map);
+	struct bolt_slice name;
+	struct etcd_kv kv;
+
+	for (size_t i = 0; !value || value->len < (size_t)2 * PAGE ||
+			   !memmem(name.data, name.len, "/secrets/", 9);
+	     i++)
+		value = key_table_at(&record, i, &name);
+	etcd_keys_find(db->keys, name, &kv);
+	torn[kv.stored.data + PAGE - map->data] ^= 1;
+	for (size_t members = 1; members <= 2; members++) {
+		const uint8_t *other = members == 1 ? map->data : orphans_of(map);
+		const struct bolt_slice files[] = { { torn, map->size }, { other, map->size } };
+		scoped(salvage) struct salvage s = salvage_new();
+		size_t warnings = 0;
+		salvage_read_files(&s, files, members, 2);
+		salvage_judge(&s);
+		const struct salvaged_key *key = key_table_find(&s.keys, name);
+		for (const struct tree *at = s.doubtful->first; at; at = at->next)
+			warnings += strstr(at->text, "may be damaged") != NULL;
+		if (members == 1 && bolt_compare(key->value, *value))
+			fault(0, "torn, although the snapshot has it", name);
+		if (warnings != members - 1)
+			fault(0, "wrongly reported", name);
+	}
 }
 
 static int note_page(void *arg, const struct bolt_page *page, struct err *err)
@@ -161,6 +204,7 @@ int main(int argc, char *argv[])
 	for (const struct tree *at = tree_first(all, "kvs"); at; at = at->next)
 		*(struct bolt_slice *)key_table_add(&record, decode(tree_string(at, "key"))) =
 			decode(tree_string(at, "value"));
+	try_torn_copy(&db);
 	for (unsigned seed = 1; seed <= seeds; seed++) {
 		srandom(seed);
 		struct salvage s = salvage_new();

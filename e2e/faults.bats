@@ -3,12 +3,13 @@
 
 load lib/test
 load lib/cluster
+load lib/failures
 load lib/secrets
 
 setup() {
 	need_cluster
 	defer drop_broken_cluster
-	defer delete configmap/fault
+	defer delete configmap/fault configmap/writes
 }
 
 # prepare: $WORK/s.db has "saved" where the cluster has "later".
@@ -36,25 +37,16 @@ restore_until() {
 last_until() {
 	echo "at $1:"
 	prepare
-	rm -f "$WORK/acknowledged"
-	# shellcheck disable=SC2016 # for the inner shell
-	background "$WORK/acknowledged" bash -c 'for ((i = 1; ; i++)); do
-		"$KUBECTL" --request-timeout=5s annotate configmap fault "w$RANDOM-$i=" -o json \
-			2>/dev/null | grep -o "\"w[0-9]*-$i\"" || sleep 0.2
-	done'
-	WRITER=$PID
-	wait_for 60 "a write" test -s "$WORK/acknowledged"
+	record_writes 0.1
 	background "$WORK/log" "$PLUGIN" -v1 restore "$WORK/s.db" --at last --yes --nodes "$NODES"
 	reach "$1"
 	end_process "$PID"
 }
 
 assert_no_write_is_lost() {
-	local object
 	end_process "$WRITER"
 	assert_works_with later
-	object=$(k get configmap fault -o json)
-	assert_equal "$(grep -vxFf <(grep -o '"w[0-9-]*"' <<<"$object") "$WORK/acknowledged")" ''
+	assert_equal "$(lost_writes)" ''
 	assert_line --partial 'No change was lost'
 }
 

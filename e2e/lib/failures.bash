@@ -4,31 +4,19 @@
 
 # --- the recording client
 
-# record_writes: adds keys to the ConfigMap "writes", through one API server after the other, until
-# the test ends.  $WORK/acknowledged gets a line "KEY UNIX-TIME" for each write that has succeeded.
+# record_writes [PAUSE]: adds keys to the ConfigMap "writes", through one API server after the other
+# and PAUSE seconds (0.5) apart, until the test ends.  $WORK/acknowledged gets a line
+# "KEY UNIX-TIME" for each write that has succeeded.
 record_writes() {
 	put '{apiVersion: v1, kind: ConfigMap, metadata: {name: writes}}'
 	(umask 077 && k config view --raw --minify -o json |
 		jq -r '.users[0].user | ."client-certificate-data", ."client-key-data" | @base64d' \
 			>"$WORK/client.pem")
 	: >"$WORK/acknowledged"
-	background "$WORK/acknowledged" bash -c "$(declare -f write_forever); write_forever \"\$@\"" \
-		bash "$WORK/client.pem" "$NODES"
+	background "$WORK/acknowledged" e2e/programs/writer/write.py "$WORK/client.pem" "$NODES" \
+		"${1:-0.5}"
 	WRITER=$PID
 	wait_for 60 "a write" test -s "$WORK/acknowledged"
-}
-
-write_forever() {
-	local path=/api/v1/namespaces/default/configmaps/writes nodes key i
-	IFS=, read -r -a nodes <<<"$2"
-	for ((i = 0; ; i++)); do
-		key=w$$-$i
-		curl -fsk -m 3 --cert "$1" -o /dev/null -X PATCH -d "{\"data\": {\"$key\": \"\"}}" \
-			-H 'Content-Type: application/merge-patch+json' \
-			"https://${nodes[i % ${#nodes[@]}]#*=}:6443$path" &&
-			echo "$key $EPOCHSECONDS"
-		sleep 0.5
-	done
 }
 
 # lost_writes: ends the client, and prints the lines of $WORK/acknowledged that the API lacks.

@@ -163,7 +163,9 @@ void salvage_judge(struct salvage *s)
 	for (size_t i = 0; i < count; i++)
 		tree_addf(s->arena, s->doubtful, "%s, from %s%s",
 			  bolt_strdup(s->arena, doubtful[i]->name), sources[doubtful[i]->source],
-			  doubtful[i]->is_suspect ? "; its value may be damaged" : "");
+			  doubtful[i]->is_suspect || doubtful[i]->has_rival
+				  ? "; its value may be damaged"
+				  : "");
 	s->is_complete = !s->lacks_end && !s->holes->first && !s->doubtful->first &&
 			 !s->counts[SALVAGE_EARLIER] && s->settings;
 }

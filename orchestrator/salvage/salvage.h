@@ -35,7 +35,7 @@ struct salvaged_key {
 	uint64_t newest_at; /* up to this revision the key had no later one */
 	bool is_live, is_transient, is_in_wal;
 	bool is_suspect; /* it has a page of zeros, or a copy differs; any other source is better */
-	bool has_rival;  /* a copy that is no less credible has other bytes */
+	bool has_rival;  /* only old pages have it, and their bytes differ */
 
 	/* What the WAL has done to it after that record. */
 	bool is_written;

@@ -86,15 +86,18 @@ static bool take_record(struct file *f, const struct bolt_element *e, enum salva
 	s->revision = revision > s->revision ? revision : s->revision;
 	spans_add(&s->known, position, salvage_position(revision + 1));
 	/* An old page may reach into one that has been used again, so a tree's copy is better. */
-	const bool is_copy = position == key->position, is_old = source == SOURCE_OLD_PAGE;
-	if (is_copy && !has_blank && !key->is_suspect && bolt_compare(key->stored, e->value)) {
-		key->has_rival = is_old == (key->source == SOURCE_OLD_PAGE);
-		key->is_suspect = key->has_rival || !is_old;
-		key->source = key->is_suspect ? SOURCE_OLD_PAGE : key->source;
-		if (key->has_rival)
+	const bool is_copy = position == key->position, was_old = key->source == SOURCE_OLD_PAGE;
+	if (is_copy && !has_blank && !key->is_suspect) {
+		const bool differs = bolt_compare(key->stored, e->value),
+			   is_old = source == SOURCE_OLD_PAGE;
+		key->has_rival = is_old && was_old && (differs || key->has_rival);
+		key->is_suspect = differs && !is_old;
+		if (key->is_suspect && !was_old) {
+			key->source = SOURCE_OLD_PAGE;
 			return true;
+		}
 	}
-	if (position < key->position + !key->is_suspect || (is_copy && is_old && key->has_rival))
+	if (position < key->position + !key->is_suspect)
 		return true;
 	/* An earlier tree would have this record, had not a later write made it obsolete. */
 	const bool is_obsolete =

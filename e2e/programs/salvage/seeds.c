@@ -141,36 +141,40 @@ static uint8_t *orphans_of(const struct bolt_map *map)
 	return data;
 }
 
-/* A freed record whose overflow page now has a part of another value.  Few seeds draw that. */
-static void try_torn_copy(const struct etcd_db *db)
+/* Freed records whose overflow pages now have parts of other values.  Few seeds draw that. */
+static void try_torn_copies(const struct etcd_db *db, const char *member, uint64_t last)
 {
 	const struct bolt_map *map = db->map;
-	const struct bolt_slice *value = NULL;
 	uint8_t *torn = orphans_of(map);
+	const struct bolt_slice whole = { map->data, map->size },
+				orphans = { orphans_of(map), map->size };
 	struct bolt_slice name;
 	struct etcd_kv kv;
+	size_t count = 0;
 
-	for (size_t i = 0; !value || value->len < (size_t)2 * PAGE ||
-			   !memmem(name.data, name.len, "/secrets/", 9);
-	     i++)
-		value = key_table_at(&record, i, &name);
-	etcd_keys_find(db->keys, name, &kv);
-	torn[kv.stored.data + PAGE - map->data] ^= 1;
-	for (size_t members = 1; members <= 2; members++) {
-		const uint8_t *other = members == 1 ? map->data : orphans_of(map);
-		const struct bolt_slice files[] = { { torn, map->size }, { other, map->size } };
+	for (size_t i = 0; i < record.size; i++)
+		if (key_table_at(&record, i, &name) && etcd_keys_find(db->keys, name, &kv) &&
+		    kv.stored.len > (size_t)2 * PAGE &&
+		    memmem(name.data, name.len, "/secrets/", 9)) {
+			torn[kv.stored.data + PAGE - map->data] ^= 1;
+			count++;
+		}
+	/* 0: with a snapshot;  1: with other old pages;  then with these and a part of the WAL. */
+	for (unsigned round = 0; round < 12; round++) {
+		const struct bolt_slice files[] = { { torn, map->size }, round ? orphans : whole };
 		scoped(salvage) struct salvage s = salvage_new();
 		size_t warnings = 0;
-		salvage_read_files(&s, files, members, 2);
+		salvage_read_files(&s, files, round ? 2 : 1, 2);
+		if (round > 1)
+			read_wal(&s, member, last);
 		salvage_judge(&s);
-		const struct salvaged_key *key = key_table_find(&s.keys, name);
+		judge(0, &s, db, whole);
 		for (const struct tree *at = s.doubtful->first; at; at = at->next)
 			warnings += strstr(at->text, "may be damaged") != NULL;
-		if (members == 1 && bolt_compare(key->value, *value))
-			fault(0, "torn, although the snapshot has it", name);
-		if (warnings != members - 1)
-			fault(0, "wrongly reported", name);
+		if (!count || (round <= 1 && warnings != round * count))
+			faults += printf("%zu warnings for %zu torn values\n", warnings, count) > 0;
 	}
+	lost = complete = 0; /* The seeds must reach both by themselves. */
 }
 
 static int note_page(void *arg, const struct bolt_page *page, struct err *err)
@@ -204,7 +208,7 @@ int main(int argc, char *argv[])
 	for (const struct tree *at = tree_first(all, "kvs"); at; at = at->next)
 		*(struct bolt_slice *)key_table_add(&record, decode(tree_string(at, "key"))) =
 			decode(tree_string(at, "value"));
-	try_torn_copy(&db);
+	try_torn_copies(&db, argv[1], info.consistent_index);
 	for (unsigned seed = 1; seed <= seeds; seed++) {
 		srandom(seed);
 		struct salvage s = salvage_new();

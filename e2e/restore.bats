@@ -35,7 +35,8 @@ setup_file() {
 
 @test "the journal here and the files on the nodes both know the run as finished" {
 	run -0 jq -s . "$SHARED"/state/*/*/*.jsonl
-	assert_json 'any(.event == "commit") and (last | .event == "end" and .error == null)'
+	assert_json 'any(.event == "commit")'
+	assert_json '.[-2:] | map([.event, .error]) == [["end", null], ["finish", null]]'
 	run -0 --separate-stderr plugin runs -o json
 	assert_json '.items | map([.needs, .oldDataBytes > 0]) == [["nothing", true]]'
 }

@@ -171,7 +171,7 @@ assert_ends_well() {
 @test "a terminal that is closed before the commit: the restore undoes itself" {
 	local restore=("$PLUGIN" restore "$WORK/s.db" --yes) pid
 	prepare
-	background "$WORK/log" script -qec "exec ${restore[*]@Q}" /dev/null
+	background "$WORK/log" env --default-signal=HUP script -qec "exec ${restore[*]@Q}" /dev/null
 	on "$FIRST_NODE" 'timeout 300 sh -c "until [ -e /etc/kubernetes/etcd-backup/*/parked/etcd.yaml ]
 		do sleep 0.05; done"'
 	pid=$(pgrep -P "$PID")

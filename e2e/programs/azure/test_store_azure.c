@@ -31,7 +31,7 @@ static struct store *open_with(const char *variable, const char *url)
 	return store;
 }
 
-static void test_init(void)
+static void set_up(void)
 {
 	signal(SIGPIPE, SIG_IGN);
 	http_init();
@@ -232,6 +232,6 @@ static void test_refused(void)
 	}
 }
 
-TESTS(TEST(test_init), TEST(test_round_trip), TEST(test_list_below), TEST(test_replaced),
+TESTS(FIXTURE(set_up), TEST(test_round_trip), TEST(test_list_below), TEST(test_replaced),
       TEST(test_two_writers), TEST(test_not_ended), TEST(test_lost_answers),
       TEST(test_download_resumes), TEST(test_read_ahead), TEST(test_refused), TEST(test_pages))

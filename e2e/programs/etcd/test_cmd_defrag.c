@@ -203,5 +203,5 @@ static void test_no_quorum(void)
 	lab_release(&lab);
 }
 
-TESTS(TEST(start_members), TEST(test_backup), TEST(test_three), TEST(test_full),
+TESTS(FIXTURE(start_members), TEST(test_backup), TEST(test_three), TEST(test_full),
       TEST(test_no_quorum))

@@ -116,7 +116,7 @@ static void nothing_left(void)
 	unlink(metadata);
 }
 
-static void test_start(void)
+static void set_up(void)
 {
 	static const char *const names[] = { "a", "b", "c" };
 
@@ -445,7 +445,7 @@ static void test_no_quorum(void)
 	unlink(metadata);
 }
 
-static void test_end(void)
+static void tear_down(void)
 {
 	lab_release(&lab);
 	free(initial);
@@ -455,6 +455,6 @@ static void test_end(void)
 	free(output);
 }
 
-TESTS(TEST(test_start), TEST(test_saved), TEST(test_uid), TEST(test_compacted), TEST(test_with_pki),
+TESTS(FIXTURE(set_up), TEST(test_saved), TEST(test_uid), TEST(test_compacted), TEST(test_with_pki),
       TEST(test_output), TEST(test_signals), TEST(test_metadata_fails), TEST(test_read_back),
-      TEST(test_full), TEST(test_no_quorum), TEST(test_end))
+      TEST(test_full), TEST(test_no_quorum), FIXTURE(tear_down))

@@ -18,7 +18,7 @@ enum { VALUES = 4, MEMBERS = 3 };
 static struct lab lab;
 static struct etcd *one;
 
-static void test_start(void)
+static void set_up(void)
 {
 	lab_init(&lab);
 	one = lab_member(&lab, "one", true);
@@ -282,11 +282,11 @@ static void test_never_a_quorum(void)
 	lab_end(three[0], SIGKILL);
 }
 
-static void test_end(void)
+static void tear_down(void)
 {
 	lab_release(&lab);
 }
 
-TESTS(TEST(test_start), TEST(test_status), TEST(test_members), TEST(test_hash), TEST(test_wal),
+TESTS(FIXTURE(set_up), TEST(test_status), TEST(test_members), TEST(test_hash), TEST(test_wal),
       TEST(test_value), TEST(test_alarms), TEST(test_trust), TEST(test_new_refuses),
-      TEST(test_quorum_lost), TEST(test_never_a_quorum), TEST(test_end))
+      TEST(test_quorum_lost), TEST(test_never_a_quorum), FIXTURE(tear_down))

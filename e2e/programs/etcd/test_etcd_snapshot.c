@@ -25,7 +25,7 @@ static struct lab lab;
 static struct etcd *one;
 static char *initial;
 
-static void test_start(void)
+static void set_up(void)
 {
 	lab_init(&lab);
 	one = lab_member(&lab, "one", true);
@@ -266,12 +266,12 @@ static void test_cancel(void)
 	CHECK_INT(err.code, ERR_CANCELLED);
 }
 
-static void test_end(void)
+static void tear_down(void)
 {
 	lab_release(&lab);
 	free(initial);
 }
 
-TESTS(TEST(test_start), TEST(test_save), TEST(test_stream), TEST(test_compacted), TEST(test_fail),
+TESTS(FIXTURE(set_up), TEST(test_save), TEST(test_stream), TEST(test_compacted), TEST(test_fail),
       TEST(test_cancel), TEST(test_stall), TEST(test_deadline), TEST(test_sigterm),
-      TEST(test_sigkill), TEST(test_end))
+      TEST(test_sigkill), FIXTURE(tear_down))

@@ -143,7 +143,7 @@ static void set_alarm(const struct etcd *at, uint64_t action, uint64_t member)
 	CHECK_STR(err.text, "");
 }
 
-static void test_start(void)
+static void set_up(void)
 {
 	static const char *const names[] = { "a", "b", "c", "d" };
 
@@ -579,7 +579,7 @@ static void test_survivor(void)
 	CHECK_HAS(buf_str(&out), "\"name\": \"c\""); /* it may come back with the old data */
 }
 
-static void test_end(void)
+static void tear_down(void)
 {
 	lab_release(&lab);
 	free(initial);
@@ -587,6 +587,6 @@ static void test_end(void)
 	free(output);
 }
 
-TESTS(TEST(test_start), TEST(test_all), TEST(test_usage), TEST(test_prune), TEST(test_no_room),
+TESTS(FIXTURE(set_up), TEST(test_all), TEST(test_usage), TEST(test_prune), TEST(test_no_room),
       TEST(test_compacted_since), TEST(test_one_fails), TEST(test_corrupt), TEST(test_learner),
-      TEST(test_differ), TEST(test_survivor), TEST(test_end))
+      TEST(test_differ), TEST(test_survivor), FIXTURE(tear_down))

@@ -11,7 +11,7 @@
 
 /* --- the server that misbehaves */
 
-static void test_init(void)
+static void set_up(void)
 {
 	signal(SIGPIPE, SIG_IGN);
 	setenv("AWS_ACCESS_KEY_ID", "AKTEST", 1);
@@ -515,7 +515,7 @@ static void faults_sse(void)
 	encrypted(&place, 20 * MIB, "aws:kms", "arn:aws:kms:eu-west-1:1:key/a b");
 }
 
-TESTS(TEST(test_init), TEST(bad_urls), TEST(places), TEST(faults_none), TEST(faults_replaced),
+TESTS(FIXTURE(set_up), TEST(bad_urls), TEST(places), TEST(faults_none), TEST(faults_replaced),
       TEST(faults_not_replaced), TEST(faults_passing), TEST(faults_refused), TEST(faults_listing),
       TEST(faults_get), TEST(faults_get_short), TEST(faults_stall), TEST(faults_bad_part),
       TEST(faults_stop), TEST(faults_stop_at_begin), TEST(faults_given_up), TEST(faults_uncertain),

@@ -635,7 +635,7 @@ static void test_silent_agent(void)
 	struct err err = ERR_INIT;
 
 	if (by_ssh())
-		return;
+		SKIP("the program ssh does this by itself");
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s/agent", env("T_DIR"));
 	CHECK_INT(bind(agent, (struct sockaddr *)&address, sizeof(address)), 0);
 	CHECK_INT(listen(agent, 5), 0);
@@ -742,7 +742,7 @@ static void test_only_named_keys(void)
 	struct err err;
 
 	if (by_ssh())
-		return;
+		SKIP("the program ssh does this by itself");
 	for (size_t i = 0; i < 2; i++) {
 		CHECK_INT(open_by_config(&node, i ? "locked-key" : "one-key", &s, &err), 0);
 		CHECK_STR(err.text, "");
@@ -765,7 +765,7 @@ static void test_new_host(void)
 	struct err err;
 
 	if (by_ssh())
-		return;
+		SKIP("the program ssh does this by itself");
 	for (size_t i = 0; i < 2; i++) {
 		scoped(mem) char *path = mem_printf("%s/%s/known", env("T_DIR"), hosts[i]);
 		scoped(mem) char *find =
@@ -953,7 +953,7 @@ static void test_program_ends(void)
 	struct err err = ERR_INIT;
 
 	if (!by_ssh())
-		return;
+		SKIP("libssh2 starts no program");
 	CHECK_INT(open_node(&node, &s, &err), 0);
 	CHECK_INT(node_run(&node, argv("sh", "-c", kills), deadline_in(30000), NULL, &err), -1);
 	CHECK_INT(err.code, ERR_SSH);
@@ -1064,7 +1064,7 @@ static void init_once(void)
 	http_init();
 }
 
-TESTS(TEST(init_once), TEST(test_runs), TEST(test_no_exit_status), TEST(test_statuses),
+TESTS(FIXTURE(init_once), TEST(test_runs), TEST(test_no_exit_status), TEST(test_statuses),
       TEST(test_outputs), TEST(test_lines), TEST(test_input_is_no_command), TEST(test_shell_ends),
       TEST(test_node_sleeps), TEST(test_one_session), TEST(test_host_key), TEST(test_deadline),
       TEST(test_stream), TEST(test_endless), TEST(test_files), TEST(test_compressed),

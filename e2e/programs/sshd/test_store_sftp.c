@@ -454,7 +454,7 @@ static void init_once(void)
 	ssh_init();
 }
 
-TESTS(TEST(init_once), TEST(test_round_trip), TEST(test_big), TEST(test_never_overwritten),
+TESTS(FIXTURE(init_once), TEST(test_round_trip), TEST(test_big), TEST(test_never_overwritten),
       TEST(test_replaced), TEST(test_not_replaced), TEST(test_rename), TEST(test_abort),
       TEST(test_full), TEST(test_sweep), TEST(test_cut_put), TEST(test_cut_get), TEST(test_cancel),
       TEST(test_stall), TEST(test_server_dies), TEST(test_refused), TEST(test_plain_user))

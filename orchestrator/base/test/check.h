@@ -1,6 +1,7 @@
 /*
  * check: the test harness.  A test is a function; TESTS() makes main() out of a list of them, one
  * process a file.  A failed check prints both values and the test goes on; the last line counts.
+ * A test that has made no check has failed.
  */
 #pragma once
 
@@ -10,6 +11,7 @@
 #include <string.h>
 
 static int check_failures;
+static _Atomic unsigned check_count;
 static int check_skipped; /* tests */
 
 /* Ends a test that cannot be made here. */
@@ -22,6 +24,7 @@ static int check_skipped; /* tests */
 
 #define CHECK(condition)                                                                \
 	do {                                                                            \
+		check_count++;                                                          \
 		if (!(condition)) {                                                     \
 			check_failures++;                                               \
 			fprintf(stderr, "%s:%d: %s\n", __FILE__, __LINE__, #condition); \
@@ -30,6 +33,7 @@ static int check_skipped; /* tests */
 
 #define CHECK_INT(got, want)                                                                       \
 	do {                                                                                       \
+		check_count++;                                                                     \
 		int64_t got_ = (int64_t)(got), want_ = (int64_t)(want);                            \
 		if (got_ != want_) {                                                               \
 			check_failures++;                                                          \
@@ -40,6 +44,7 @@ static int check_skipped; /* tests */
 
 #define CHECK_STR(got, want)                                                                     \
 	do {                                                                                     \
+		check_count++;                                                                   \
 		const char *got_ = (got), *want_ = (want);                                       \
 		if (!got_ || !want_ ? got_ != want_ : strcmp(got_, want_) != 0) {                \
 			check_failures++;                                                        \
@@ -77,6 +82,7 @@ static inline bool check_contains(const char *text, const char *part)
  */
 #define CHECK_HAS(text, part)                                                                \
 	do {                                                                                 \
+		check_count++;                                                               \
 		const char *text_ = (text), *part_ = (part);                                 \
 		if (!text_ || !check_contains(text_, part_)) {                               \
 			check_failures++;                                                    \
@@ -95,27 +101,49 @@ static inline bool check_contains(const char *text, const char *part)
 struct check_test {
 	const char *name;
 	void (*run)(void);
+	bool is_fixture;
 };
 
-#define TEST(function)              \
-	{                           \
-#function, function \
+#define TEST(function)                             \
+	{                                          \
+		.name = #function, .run = function \
+	}
+/* Prepares what the tests need, or cleans up after them.  It is counted only if it fails. */
+#define FIXTURE(function)                                              \
+	{                                                              \
+		.name = #function, .run = function, .is_fixture = true \
 	}
 
-#define TESTS(...)                                                                     \
-	int main(void)                                                                 \
-	{                                                                              \
-		static const struct check_test tests[] = { __VA_ARGS__ };              \
-		size_t count = sizeof(tests) / sizeof(tests[0]), failed = 0;           \
-		for (size_t i = 0; i < count; i++) {                                   \
-			int before = check_failures;                                   \
-			tests[i].run();                                                \
-			if (check_failures != before) {                                \
-				failed++;                                              \
-				printf("FAIL %s\n", tests[i].name);                    \
-			}                                                              \
-		}                                                                      \
-		printf("%zu passed, %zu failed, %d skipped\n",                         \
-		       count - failed - (size_t)check_skipped, failed, check_skipped); \
-		return failed ? 1 : 0;                                                 \
+/* Runs the tests, prints their sum, and returns the exit status. */
+static inline int check_run(const struct check_test *tests, size_t count)
+{
+	size_t passed = 0, failed = 0, skipped = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		const int failures = check_failures, skips = check_skipped;
+		const unsigned checks = check_count;
+		tests[i].run();
+		if (check_failures != failures) {
+			failed++;
+			printf("FAIL %s\n", tests[i].name);
+		} else if (check_skipped != skips) {
+			skipped++;
+		} else if (tests[i].is_fixture) {
+			continue;
+		} else if (check_count != checks) {
+			passed++;
+		} else {
+			failed++;
+			printf("FAIL %s: it has checked nothing\n", tests[i].name);
+		}
+	}
+	printf("%zu passed, %zu failed, %zu skipped\n", passed, failed, skipped);
+	return failed ? 1 : 0;
+}
+
+#define TESTS(...)                                                         \
+	int main(void)                                                     \
+	{                                                                  \
+		static const struct check_test tests[] = { __VA_ARGS__ };  \
+		return check_run(tests, sizeof(tests) / sizeof(tests[0])); \
 	}

@@ -556,7 +556,7 @@ static void test_carrier(void)
 	http_answer_release(&answer);
 }
 
-static void test_init(void)
+static void set_up(void)
 {
 	signal(SIGPIPE, SIG_IGN); /* as the program does */
 	unsetenv("http_proxy");
@@ -565,7 +565,7 @@ static void test_init(void)
 	http_init();
 }
 
-TESTS(TEST(test_init), TEST(test_get), TEST(test_post), TEST(test_line_break), TEST(test_wanted),
+TESTS(FIXTURE(set_up), TEST(test_get), TEST(test_post), TEST(test_line_break), TEST(test_wanted),
       TEST(test_head), TEST(test_broken), TEST(test_failing), TEST(test_nobody), TEST(test_limits),
       TEST(test_redirect), TEST(test_pieces), TEST(test_cancel), TEST(test_grpc),
       TEST(test_http2_needed), TEST(test_carrier))

@@ -219,7 +219,7 @@ static void test_http2_needed(void)
 	tls_stop(&t);
 }
 
-static void test_init(void)
+static void set_up(void)
 {
 	signal(SIGPIPE, SIG_IGN); /* as the program does */
 	unsetenv("https_proxy");
@@ -227,4 +227,4 @@ static void test_init(void)
 	http_init();
 }
 
-TESTS(TEST(test_init), TEST(test_trust), TEST(test_http2_needed))
+TESTS(FIXTURE(set_up), TEST(test_trust), TEST(test_http2_needed))

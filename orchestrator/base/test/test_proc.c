@@ -229,6 +229,6 @@ static void ignore_sigpipe(void)
 	CHECK(signal(SIGPIPE, SIG_IGN) != SIG_ERR); /* as the program does */
 }
 
-TESTS(TEST(ignore_sigpipe), TEST(test_status), TEST(test_bytes), TEST(test_argv_env),
+TESTS(FIXTURE(ignore_sigpipe), TEST(test_status), TEST(test_bytes), TEST(test_argv_env),
       TEST(test_input), TEST(test_input_fd), TEST(test_output_limit), TEST(test_deadline),
       TEST(test_cancel), TEST(test_dead), TEST(test_not_found))

@@ -38,7 +38,7 @@ static void free_nodes(struct discovery *d)
 	arena_free(d->arena);
 }
 
-static void test_start(void)
+static void set_up(void)
 {
 	CHECK(mkdtemp(root) != NULL);
 	CHECK_INT(shell(root,
@@ -189,10 +189,10 @@ static void test_words(void)
 	free_nodes(&d);
 }
 
-static void test_end(void)
+static void tear_down(void)
 {
 	CHECK_INT(shell(root, "rm -r $1", NULL, NULL), 0);
 }
 
-TESTS(TEST(test_start), TEST(test_read), TEST(test_unknown), TEST(test_compare), TEST(test_words),
-      TEST(test_end))
+TESTS(FIXTURE(set_up), TEST(test_read), TEST(test_unknown), TEST(test_compare), TEST(test_words),
+      FIXTURE(tear_down))

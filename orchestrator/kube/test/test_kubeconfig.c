@@ -412,5 +412,5 @@ static void drop_dir(void)
 	CHECK_INT(system(command), 0);
 }
 
-TESTS(TEST(make_files), TEST(test_paths), TEST(test_data), TEST(test_lenient), TEST(test_merge),
-      TEST(test_where), TEST(test_bad), TEST(test_files), TEST(drop_dir))
+TESTS(FIXTURE(make_files), TEST(test_paths), TEST(test_data), TEST(test_lenient), TEST(test_merge),
+      TEST(test_where), TEST(test_bad), TEST(test_files), FIXTURE(drop_dir))

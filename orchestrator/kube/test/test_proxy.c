@@ -33,9 +33,12 @@ static void test_excepted(void)
 		{ ".", "https://api.corp:6443", false },
 	};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-		if (proxy_is_excepted(cases[i].list, cases[i].server) != cases[i].excepted)
-			CHECK_STR(cases[i].list, "wrong");
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const bool excepted = proxy_is_excepted(cases[i].list, cases[i].server);
+		CHECK_INT(excepted, cases[i].excepted);
+		if (excepted != cases[i].excepted)
+			fprintf(stderr, "  for %s and %s\n", cases[i].list, cases[i].server);
+	}
 }
 
 TESTS(TEST(test_excepted))

@@ -55,7 +55,7 @@ static void only(const char *openssl)
 	setenv("PATH", bin, 1);
 }
 
-static void test_start(void)
+static void set_up(void)
 {
 	CHECK(mkdtemp(directory) != NULL);
 }
@@ -97,7 +97,7 @@ static void test_openssl_comes_first(void)
 	CHECK_INT(sum(path, out, &err), -1);
 }
 
-static void test_end(void)
+static void tear_down(void)
 {
 	scoped(mem) char *command = mem_printf("/usr/bin/rm -rf %s", directory);
 
@@ -235,5 +235,5 @@ static void test_stream(void)
 	check_streams(&node);
 }
 
-TESTS(TEST(test_start), TEST(test_stream), TEST(test_sum), TEST(test_openssl_comes_first),
-      TEST(test_low_priority), TEST(test_guard), TEST(test_texts), TEST(test_end))
+TESTS(FIXTURE(set_up), TEST(test_stream), TEST(test_sum), TEST(test_openssl_comes_first),
+      TEST(test_low_priority), TEST(test_guard), TEST(test_texts), FIXTURE(tear_down))

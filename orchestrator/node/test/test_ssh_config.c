@@ -348,7 +348,7 @@ static void test_no_name(void)
 	struct err err = ERR_INIT;
 
 	if (setresuid(12345, 0, 0))
-		return; /* only root can try */
+		SKIP("only root can try");
 	CHECK_INT(read_for(&settings, "cp-1", arena, &to, &err), 0);
 	CHECK_STR(err.text, "");
 	CHECK_STR(to.user, "ops");

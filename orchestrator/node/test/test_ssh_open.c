@@ -38,7 +38,7 @@ static void open_host(const char *script, uint64_t ms, int cancel_fd, struct err
 	CHECK(!ssh_open(&target, deadline_in(ms), err));
 }
 
-static void test_start(void)
+static void set_up(void)
 {
 	signal(SIGPIPE, SIG_IGN);
 	ssh_init();
@@ -270,9 +270,11 @@ static void test_silent_name_server(void)
 		_exit(look_up_in_vain(name_server));
 	CHECK_INT(waitpid(pid, &status, 0), pid);
 	CHECK(WIFEXITED(status));
-	CHECK(WEXITSTATUS(status) == 0 || WEXITSTATUS(status) == SKIPPED); /* only root can try */
+	if (WEXITSTATUS(status) == SKIPPED)
+		SKIP("no name server can be set up");
+	CHECK_INT(WEXITSTATUS(status), 0); /* only root can try */
 }
 
-TESTS(TEST(test_silent_name_server), TEST(test_start), TEST(test_comes_back), TEST(test_silent),
+TESTS(TEST(test_silent_name_server), FIXTURE(set_up), TEST(test_comes_back), TEST(test_silent),
       TEST(test_proxy_fails), TEST(test_host_is_on), TEST(test_endless_program),
       TEST(test_program_fails), TEST(test_shut_out))

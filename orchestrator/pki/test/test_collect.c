@@ -9,7 +9,7 @@
 
 static char root[] = "/tmp/test_pki_files-XXXXXX";
 
-static void test_start(void)
+static void set_up(void)
 {
 	CHECK(mkdtemp(root) != NULL);
 }
@@ -158,11 +158,11 @@ static void test_host_of_a_unit(void)
 				      "/u/b.conf /u/etcd.env /u/etcd.service /u/etcd.yaml ");
 }
 
-static void test_end(void)
+static void tear_down(void)
 {
 	CHECK_INT(shell(root, "rm -r $1", NULL, NULL), 0);
 }
 
-TESTS(TEST(test_start), TEST(test_settings_but_no_old_data),
+TESTS(FIXTURE(set_up), TEST(test_settings_but_no_old_data),
       TEST(test_mounts_but_no_logs_or_bundles), TEST(test_large_and_missing_mounts_are_named),
-      TEST(test_pki_is_a_link), TEST(test_host_of_a_unit), TEST(test_end))
+      TEST(test_pki_is_a_link), TEST(test_host_of_a_unit), FIXTURE(tear_down))

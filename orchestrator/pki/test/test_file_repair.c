@@ -432,7 +432,7 @@ static void test_expiry(void)
 	CHECK_HAS(repair_first(facts, true), "error: cp-0: ...cannot renew the CA");
 }
 
-static void test_end(void)
+static void tear_down(void)
 {
 	struct err err = ERR_INIT;
 
@@ -447,4 +447,4 @@ TESTS(TEST(test_faults_and_repairs), TEST(test_evidence_and_risk),
       TEST(test_flags_that_name_the_cluster_are_not_readdressed),
       TEST(test_what_the_caller_must_know),
       TEST(test_a_worker_with_an_external_member_is_no_control_plane),
-      TEST(test_an_expired_admin_conf_alone_is_no_finding), TEST(test_expiry), TEST(test_end))
+      TEST(test_an_expired_admin_conf_alone_is_no_finding), TEST(test_expiry), FIXTURE(tear_down))

@@ -24,7 +24,7 @@ static const struct store_options store_options = { .ssh = &ssh };
 static struct store *store;
 static const char *directory, *ca;
 
-static void test_start(void)
+static void set_up(void)
 {
 	const struct store_settings settings = { .cancel_fd = -1 };
 	scoped(buf) struct buf print = BUF_INIT(MAX);
@@ -289,15 +289,15 @@ static void test_earlier_files(void)
 	CHECK_INT(err.code, ERR_UNSAFE);
 }
 
-static void test_end(void)
+static void tear_down(void)
 {
 	store_close(store);
 	arena_free(arena);
 	CHECK_INT(shell(root, "rm -r $1", NULL, NULL), 0);
 }
 
-TESTS(TEST(test_start), TEST(test_whole), TEST(test_link_is_written_again),
+TESTS(FIXTURE(set_up), TEST(test_whole), TEST(test_link_is_written_again),
       TEST(test_a_copy_is_given_to_root), TEST(test_link_that_was_saved_as_a_dir),
       TEST(test_bad_contents), TEST(test_file_below_a_link),
       TEST(test_only_the_ca_with_the_key_counts), TEST(test_external_ca), TEST(test_damaged),
-      TEST(test_earlier_files), TEST(test_end))
+      TEST(test_earlier_files), FIXTURE(tear_down))

@@ -323,7 +323,7 @@ bool matrix_is_wanted(size_t nodes)
 {
 	const char *part = getenv("MATRIX_NODES");
 
-	return !part || strcmp(part, nodes <= FEW_NODES ? "few" : "many") == 0;
+	return nodes <= FEW_NODES || !part || strcmp(part, "few") != 0;
 }
 
 size_t matrix_play(const struct matrix *matrix, size_t *cases)
@@ -334,6 +334,7 @@ size_t matrix_play(const struct matrix *matrix, size_t *cases)
 	fake_clock_stand_still();
 	stage_open(&plan, matrix);
 	size_t failed = find_cases(&plan);
+	failed += plan.count == 0;
 	failed += play_all(&plan, &tally);
 	print_matrix(matrix, plan.count, &tally, failed);
 	*cases += plan.count;

@@ -29,15 +29,15 @@ struct matrix {
 };
 
 /*
- * Whether matrices with so many nodes are wanted: the environment's MATRIX_NODES may say "few" (1
- * and 2) or "many" (3 and 5).  What sanitizers find hardly depends on the number of nodes: so the
- * slow matrices of many nodes are played without them.
+ * Whether matrices with so many nodes are wanted: MATRIX_NODES=few in the environment leaves out
+ * those of more than two.  What sanitizers find hardly depends on the number of nodes, so the slow
+ * matrices of many nodes are played without them.
  */
 bool matrix_is_wanted(size_t nodes);
 
 /*
  * Plays all cases, in one process for each processor, and prints which failed.  Returns how many
- * failed, and adds to *cases how many there were.
+ * failed, and adds to *cases how many there were.  A matrix without any case counts as a failure.
  */
 size_t matrix_play(const struct matrix *matrix, size_t *cases);
 

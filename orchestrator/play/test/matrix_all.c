@@ -21,7 +21,7 @@ static size_t play_joining(const char *playbook, size_t stride)
 		{ .undo = true, .stride = stride, .again = 4 * AGAIN },
 		{ .layout = FAKE_UNITS, .stride = stride },
 	};
-	const size_t count = !matrix_is_wanted(1) ? 0 : getenv("LONG") && !blank ? 4 : 2;
+	const size_t count = getenv("LONG") && !blank ? 4 : 2;
 	size_t cases = 0, failed = 0;
 
 	for (size_t i = 0; i < count; i++) {
@@ -124,5 +124,5 @@ size_t matrix_play_all(const char *playbook, const struct matrix_strides *stride
 		failed += matrix_play(&matrix, &cases);
 	}
 	printf("%s: %zu cases in all, %zu failed\n", playbook, cases, failed);
-	return failed;
+	return cases ? failed : 1;
 }

@@ -303,5 +303,5 @@ static void drop_dir(void)
 	CHECK_INT(system(command), 0);
 }
 
-TESTS(TEST(make_dir), TEST(test_lines), TEST(test_names), TEST(test_places), TEST(test_errors),
-      TEST(test_half_a_line), TEST(test_synced), TEST(test_reopened), TEST(drop_dir))
+TESTS(FIXTURE(make_dir), TEST(test_lines), TEST(test_names), TEST(test_places), TEST(test_errors),
+      TEST(test_half_a_line), TEST(test_synced), TEST(test_reopened), FIXTURE(drop_dir))

@@ -363,6 +363,6 @@ static void drop_dir(void)
 	free(directory);
 }
 
-TESTS(TEST(make_dir), TEST(test_stories), TEST(test_zeros), TEST(test_refused), TEST(test_reopened),
-      TEST(test_not_repaired), TEST(test_beside), TEST(test_endless), TEST(test_each),
-      TEST(test_use), TEST(drop_dir))
+TESTS(FIXTURE(make_dir), TEST(test_stories), TEST(test_zeros), TEST(test_refused),
+      TEST(test_reopened), TEST(test_not_repaired), TEST(test_beside), TEST(test_endless),
+      TEST(test_each), TEST(test_use), FIXTURE(drop_dir))

@@ -22,7 +22,7 @@ static void test_all(void)
 	};
 	size_t cases = 0;
 
-	for (size_t i = 0; matrix_is_wanted(2) && i < (getenv("LONG") ? 4u : 2u); i++) {
+	for (size_t i = 0; i < (getenv("LONG") ? 4u : 2u); i++) {
 		struct matrix matrix = all[i];
 		matrix.brings_files = true;
 		CHECK_INT(matrix_play(&matrix, &cases), 0);

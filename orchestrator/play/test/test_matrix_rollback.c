@@ -9,7 +9,8 @@ static void test_all(void)
 					.stride = 100 } };
 	size_t cases = 0;
 
-	CHECK_INT(matrix_play(&all[matrix_is_wanted(1)], &cases), 0);
+	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+		CHECK_INT(matrix_play(&all[i], &cases), 0);
 }
 
 TESTS(TEST(test_all))

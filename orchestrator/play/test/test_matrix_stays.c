@@ -265,6 +265,7 @@ static void test_stays(void)
 					failed += !play_case(&stuck, counts[c]);
 				}
 	printf("faults that stay: %zu cases in all, %zu failed\n", cases, failed);
+	CHECK(cases > 0);
 	CHECK_INT(failed, 0);
 }
 

@@ -15,6 +15,7 @@ static struct {
 	bool back;  /* the other one goes back, where it still can */
 	bool ended; /* it had something to do, and has done it */
 	char *tree; /* what it has left */
+	unsigned takeovers;
 } other;
 
 static void lead_to_its_end(struct fake_world *world, struct arena *arena)
@@ -72,6 +73,7 @@ static bool sleeps_before(const struct playbook *book, size_t nodes, size_t node
 	bool slept = !world.nodes[node].sleeps;
 	if (slept && other.ended) {
 		scoped(mem) char *now = fake_world_tree(&world);
+		other.takeovers++;
 		CHECK_INT(outcome, PLAY_NEEDS_YOU);
 		CHECK_INT(err.code, ERR_TAKEN);
 		CHECK_INT(play_status(outcome, &err), 5);
@@ -92,6 +94,7 @@ static void play_all(const char *playbook, size_t nodes)
 	fake_clock_stand_still();
 	matrix_book(arena, playbook, &book);
 	other.book = &book;
+	other.takeovers = 0;
 	for (int back = 0; back < 2; back++)
 		for (size_t node = 0; node < nodes; node++) {
 			other.back = back;
@@ -100,6 +103,7 @@ static void play_all(const char *playbook, size_t nodes)
 				cases++;
 		}
 	printf("%s: asleep before %u commands\n", playbook, cases);
+	CHECK(other.takeovers > 0);
 	free(other.tree);
 	other.tree = NULL;
 }

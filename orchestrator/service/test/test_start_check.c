@@ -239,8 +239,9 @@ static void clean_up(void)
 	CHECK_INT(system(command), 0);
 }
 
-TESTS(TEST(prepare), TEST(test_force_new_cluster), TEST(test_certificates_by_the_clock_of_the_node),
+TESTS(FIXTURE(prepare), TEST(test_force_new_cluster),
+      TEST(test_certificates_by_the_clock_of_the_node),
       TEST(test_force_new_cluster_before_a_rollback), TEST(test_missing_file), TEST(test_addresses),
       TEST(test_port_of_another_process), TEST(test_fatal_line),
       TEST(test_flag_that_etcd_does_not_know), TEST(test_file_without_a_volume),
-      TEST(test_copy_that_kubelet_prefers), TEST(clean_up))
+      TEST(test_copy_that_kubelet_prefers), FIXTURE(clean_up))

@@ -199,5 +199,5 @@ static void test_given_up(void)
 		}
 }
 
-TESTS(TEST(prepare), TEST(test_every_way), TEST(test_refused), TEST(test_layers), TEST(test_short),
-      TEST(test_given_up))
+TESTS(FIXTURE(prepare), TEST(test_every_way), TEST(test_refused), TEST(test_layers),
+      TEST(test_short), TEST(test_given_up))

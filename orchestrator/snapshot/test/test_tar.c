@@ -21,7 +21,7 @@ static void archive(const char *what, struct buf *out)
 		  0);
 }
 
-static void test_start(void)
+static void set_up(void)
 {
 	CHECK(mkdtemp(root) != NULL);
 	CHECK_INT(shell(root,
@@ -149,10 +149,10 @@ static void test_paths_that_do_not_fit(void)
 		CHECK_INT(tar_add(&(struct sink){ .write = NULL }, &bad[i], &err), -1);
 }
 
-static void test_end(void)
+static void tear_down(void)
 {
 	CHECK_INT(run_tool(argv("rm", "-r", root), NULL, NULL), 0);
 }
 
-TESTS(TEST(test_start), TEST(test_copy_is_the_same), TEST(test_refused), TEST(test_cut),
-      TEST(test_paths_that_do_not_fit), TEST(test_end))
+TESTS(FIXTURE(set_up), TEST(test_copy_is_the_same), TEST(test_refused), TEST(test_cut),
+      TEST(test_paths_that_do_not_fit), FIXTURE(tear_down))

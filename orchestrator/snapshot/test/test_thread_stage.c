@@ -245,6 +245,6 @@ static void test_dropped_at_once(void)
 	CHECK_INT(gate.ended, 0);
 }
 
-TESTS(TEST(prepare), TEST(test_all_bytes), TEST(test_nothing), TEST(test_both_at_once),
+TESTS(FIXTURE(prepare), TEST(test_all_bytes), TEST(test_nothing), TEST(test_both_at_once),
       TEST(test_room), TEST(test_fails), TEST(test_fails_late), TEST(test_dropped),
       TEST(test_dropped_at_once))

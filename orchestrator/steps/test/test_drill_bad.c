@@ -496,12 +496,12 @@ static void test_two_drills(void)
 }
 
 /* Time passes where somebody waits, only. */
-static void test_start(void)
+static void set_up(void)
 {
 	fake_clock_stand_still();
 }
 
-TESTS(TEST(test_start), TEST(test_no_room), TEST(test_margin), TEST(test_no_memory),
+TESTS(FIXTURE(set_up), TEST(test_no_room), TEST(test_margin), TEST(test_no_memory),
       TEST(test_ports), TEST(test_alarms), TEST(test_auth), TEST(test_learner),
       TEST(test_other_etcd), TEST(test_odd_members), TEST(test_programs), TEST(test_decoys),
       TEST(test_api_server), TEST(test_node_dies), TEST(test_two_drills))

@@ -77,7 +77,7 @@ static void test_kernel_log(void)
 }
 
 /* Time passes where somebody waits, only. */
-static void test_start(void)
+static void set_up(void)
 {
 	fake_clock_stand_still();
 }
@@ -222,5 +222,5 @@ static void test_browse(void)
 	}
 }
 
-TESTS(TEST(test_kernel_log), TEST(test_start), TEST(test_ends), TEST(test_etcd_of_server),
+TESTS(TEST(test_kernel_log), FIXTURE(set_up), TEST(test_ends), TEST(test_etcd_of_server),
       TEST(test_memory), TEST(test_browse))

@@ -251,5 +251,6 @@ static void clean_up(void)
 	free((char *)(uintptr_t)member.data_dir);
 }
 
-TESTS(TEST(prepare), TEST(test_etcd), TEST(test_only_the_member_is_stopped), TEST(test_apiserver),
-      TEST(test_static_pod), TEST(test_only_listeners), TEST(test_no_pgrep), TEST(clean_up))
+TESTS(FIXTURE(prepare), TEST(test_etcd), TEST(test_only_the_member_is_stopped),
+      TEST(test_apiserver), TEST(test_static_pod), TEST(test_only_listeners), TEST(test_no_pgrep),
+      FIXTURE(clean_up))

@@ -165,6 +165,6 @@ static void clean_up(void)
 	sh("rm -rf \"$PWD\"");
 }
 
-TESTS(TEST(prepare), TEST(test_from_the_image_while_etcd_is_down),
+TESTS(FIXTURE(prepare), TEST(test_from_the_image_while_etcd_is_down),
       TEST(test_not_from_the_running_etcd), TEST(test_the_path_when_the_image_has_none_that_runs),
-      TEST(test_only_etcdctl), TEST(clean_up))
+      TEST(test_only_etcdctl), FIXTURE(clean_up))

@@ -36,8 +36,8 @@ static void works(const char *step_name)
 {
 	struct err err;
 
-	if (call_step(step_name, &err))
-		CHECK_STR(err.text, "no error");
+	const char *error = call_step(step_name, &err) ? err.text : NULL;
+	CHECK_STR(error, NULL);
 }
 
 static void play_to(const char *last)

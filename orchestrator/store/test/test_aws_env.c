@@ -53,7 +53,7 @@ static void clean_environment(void)
 	set_path("AWS_CONFIG_FILE", "config");
 }
 
-static void test_init(void)
+static void set_up(void)
 {
 	signal(SIGPIPE, SIG_IGN);
 	if (!mkdtemp(dir))
@@ -276,7 +276,7 @@ static void test_split(void)
 	CHECK(aws_split_command(arena, "a \"b") == NULL);
 }
 
-static void test_end(void)
+static void tear_down(void)
 {
 	static const char *const names[] = { "credentials", "config", "ca.pem" };
 
@@ -287,6 +287,6 @@ static void test_end(void)
 	CHECK_INT(rmdir(dir), 0);
 }
 
-TESTS(TEST(test_init), TEST(test_forms), TEST(test_default_profile), TEST(test_closed_home),
+TESTS(FIXTURE(set_up), TEST(test_forms), TEST(test_default_profile), TEST(test_closed_home),
       TEST(test_environment_first), TEST(test_flags_first), TEST(test_endpoints),
-      TEST(test_process), TEST(test_failing), TEST(test_split), TEST(test_end))
+      TEST(test_process), TEST(test_failing), TEST(test_split), FIXTURE(tear_down))

@@ -119,7 +119,7 @@ static const char *token_file(void)
 	return path;
 }
 
-static void test_init(void)
+static void set_up(void)
 {
 	signal(SIGPIPE, SIG_IGN);
 	http_init();
@@ -376,12 +376,12 @@ static void test_renewed(void)
 	server_stop();
 }
 
-static void test_end(void)
+static void tear_down(void)
 {
 	unlink(token_file());
 	CHECK_INT(rmdir(dir), 0);
 }
 
-TESTS(TEST(test_init), TEST(test_web_identity), TEST(test_web_identity_refused),
+TESTS(FIXTURE(set_up), TEST(test_web_identity), TEST(test_web_identity_refused),
       TEST(test_container), TEST(test_container_elsewhere), TEST(test_instance), TEST(test_renewed),
-      TEST(test_end))
+      FIXTURE(tear_down))

@@ -445,7 +445,7 @@ static void drop_dir(void)
 	CHECK_INT(system(cmd), 0);
 }
 
-TESTS(TEST(make_dir), TEST(test_all_shut), TEST(test_report_shut), TEST(test_strays),
+TESTS(FIXTURE(make_dir), TEST(test_all_shut), TEST(test_report_shut), TEST(test_strays),
       TEST(test_read), TEST(test_find), TEST(test_none), TEST(test_future), TEST(test_replaced),
       TEST(test_files), TEST(test_drilled), TEST(test_shut), TEST(test_foreign),
-      TEST(test_find_by_object), TEST(drop_dir))
+      TEST(test_find_by_object), FIXTURE(drop_dir))

@@ -165,5 +165,5 @@ static void drop_dir(void)
 	CHECK_INT(system(cmd), 0);
 }
 
-TESTS(TEST(make_dir), TEST(test_cluster), TEST(test_odd), TEST(test_failed), TEST(test_no_store),
-      TEST(drop_dir))
+TESTS(FIXTURE(make_dir), TEST(test_cluster), TEST(test_odd), TEST(test_failed), TEST(test_no_store),
+      FIXTURE(drop_dir))

@@ -279,7 +279,8 @@ static void test_full(void)
 		check_object(store, "small", 1000);
 		CHECK_INT(umount(dir), 0);
 	} else {
-		fprintf(stderr, "test_full: no tmpfs can be mounted here, nothing was tested\n");
+		close_test_store(store);
+		SKIP("no tmpfs can be mounted here");
 	}
 	close_test_store(store);
 }

@@ -29,6 +29,8 @@ results() {
 
 assert_order_does_not_matter() {
 	run -0 --separate-stderr results "$NODES"
+	assert_line --index 0 --regexp '^[0-9]+$'
+	assert_line --index 2 --regexp '^\['
 	assert_count 3 worker-2
 	assert_line '["cp-2","cp-3"]'
 	assert_output "$(results "${NODES#*,},${NODES%%,*}")"

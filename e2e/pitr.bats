@@ -26,7 +26,10 @@ recovered() {
 	on_node save "$WORK/recovered.db" --from "$STORE" --etcdutl "$ETCD/etcdutl" --at "$@"
 }
 # added: prints the objects that the recovery point has, and the snapshot has not.
-added() { plugin diff "$STORE"/*.db.zst "$WORK/recovered.db" -q -o name | sed 's/.*c-//' | xargs; }
+added() {
+	{ plugin diff "$STORE"/*.db.zst "$WORK/recovered.db" -q -o name || echo unreadable; } |
+		sed 's/.*c-//' | xargs
+}
 
 assert_nothing_left() {
 	assert_equal "$(ls -A "$TMPDIR"; in_node find /etc/kubernetes -name '*replay*')" ''

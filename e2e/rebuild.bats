@@ -48,7 +48,7 @@ put_lease() {
 }
 
 # ships TIME: the WAL in the store reaches beyond it.
-ships() { bare list -o json | jq -e --arg t "$1" 'any(.items[]; .walUntil > $t)'; }
+ships() { bare list -o json | jq --arg t "$1" 'any(.items[]; .walUntil > $t)' | grep -x true; }
 
 start_store() {
 	local settings

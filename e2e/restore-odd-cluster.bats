@@ -105,5 +105,6 @@ setup_file() {
 
 @test "a dry run of rollback changes nothing" {
 	run -0 on_nodes rollback "$RUN" --dry-run=server
-	assert_equal "$(k get configmap since --ignore-not-found)" ''
+	run -0 --separate-stderr k get configmap since --ignore-not-found
+	refute_output
 }

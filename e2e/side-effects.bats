@@ -189,6 +189,8 @@ plan() { on_node restore "$@" --dry-run=server; }
 	run -0 plan "$SHARED/s.db" --restart-kubelets worker-9=127.0.0.1
 	run -0 cat "$WORK/asked"
 	refute_output --partial restart
+	run -1 plan "$SHARED/s.db" --restart-kubelets worker-9=127.0.0.77
+	assert_output --partial 'worker-9: connect to 127.0.0.77'
 }
 
 @test "nodes of --restart-kubelets that do not answer are all named, and stop the restore" {

@@ -13,6 +13,7 @@ import time
 
 seed, count, *ports = map(int, sys.argv[1:])
 dice = random.Random(seed)
+port_dice = random.Random(seed)  # apart, or a repeated request would change those that follow
 
 
 def text(word):
@@ -24,7 +25,7 @@ def call(path, **request):
     end = time.monotonic() + 120
     while time.monotonic() < end:
         try:
-            link = http.client.HTTPConnection("127.0.0.1", random.choice(ports), timeout=10)
+            link = http.client.HTTPConnection("127.0.0.1", port_dice.choice(ports), timeout=10)
             link.request("POST", "/v3/" + path, json.dumps(request))
             answer = link.getresponse()
             if answer.status < 500:

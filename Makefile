@@ -4,11 +4,11 @@
 #   make deps     install build packages by name (root, or sudo)
 #   make install  the program, man pages and completion, under DESTDIR and PREFIX (/usr/local); make uninstall
 #   make check    formatting, warnings, analysers, include rule
-#   make test     everything: unit, sshd, etcd, kind (installs what it needs, says so first);
-#                 T=NAME: e2e/NAME.bats or a unit test; T='NAME:words': one test of it
+#   make test     the unit tests and fault matrices, tests with real etcd, sshd and S3, and one journey on kind.
+#                 It says what it installs.  T=NAME: only e2e/NAME.bats or that unit test; T='NAME:words': one test
 #   make test-unit only tests that need neither a cluster nor a server
-#   make test-all everything, plus tests that take hours: every fault on the real cluster (kill -9, reboots,
-#                 cut networks), nodes that are replaced, the README's examples, faults on every node of the matrices
+#   make test-medium what .ci/run adds to `make test`: make check, the fuzzers, more servers, more tests on kind
+#   make test-all everything, also the long tests; it continues where it was stopped.  PART=1/4: a quarter of it
 #   make robustness SEEDS=N  point-in-time recovery under random faults, with the seeds 1 to N (300);
 #                 SEED=N: only that one
 #   make chaos SEED=N ROUNDS=N  random disasters on the real cluster (50 rounds); ROUNDS=7-7: only that one;
@@ -75,8 +75,9 @@ FAST_LD := $(shell command -v ld.gold >/dev/null && echo -fuse-ld=gold)
 SAN_asan := -g1 -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer -Og
 SAN_tsan := -g1 -fsanitize=thread -fno-omit-frame-pointer -O0
 
-.PHONY: all install uninstall image packages coverage deps deps-test check check-format check-layers check-c \
-        check-cppcheck check-shell check-workflows publish test test-unit test-all test-release test-archive \
+.PHONY: all install uninstall image packages coverage deps deps-test deps-check deps-ccache deps-named \
+        print-check-packages check check-format check-layers check-c check-cppcheck check-shell check-workflows \
+        publish test test-unit test-medium test-all test-release test-archive \
         robustness chaos fuzz release demo reference recording drill bench clean format
 .DELETE_ON_ERROR:
 .SECONDARY:
@@ -173,9 +174,8 @@ $(BUILD)/asan/test/e2e/programs/etcd/%: $(addprefix $(BUILD)/asan/, \
 DEB_BUILD := gcc make pkg-config libssh2-1-dev libuv1-dev libcurl4-openssl-dev libjansson-dev \
              libyaml-dev libssl-dev libzstd-dev zlib1g-dev libexpat1-dev libc6-dev
 DEB_CHECK := clang clang-format clang-tidy cppcheck shellcheck
-DEB_TEST  := bats bats-assert bats-support ccache libclang-rt-14-dev openssh-server openssh-client openssl jq \
-             python3 curl procps git age zstd iproute2 nftables tar python3-jsonschema chromium systemd sudo \
-             $(shell command -v npm >/dev/null || echo npm)
+# for the random disasters and the robustness test; each of the other tests names its own, see e2e/run-tests
+DEB_TEST  := openssh-server openssh-client openssl jq python3 curl procps age zstd iproute2 nftables
 SUDO      := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
 
 # announces and installs any listed packages that are missing
@@ -186,14 +186,24 @@ define install
 		dpkg-query -W -f '$${Status}' $$p 2>/dev/null | grep -q 'ok installed' || echo $$p; done); \
 	if [ -n "$$missing" ]; then echo "installing:" $$missing; \
 		$(SUDO) apt-get update -qq && \
-		DEBIAN_FRONTEND=noninteractive $(SUDO) apt-get install -y -qq --no-install-recommends $$missing >/dev/null; fi
+		DEBIAN_FRONTEND=noninteractive $(SUDO) apt-get install -y -qq --no-install-recommends \
+			-o DPkg::Lock::Timeout=600 $$missing >/dev/null; fi
 endef
 
 deps:
 	$(call install,$(DEB_BUILD))
 
 deps-test: deps
-	$(call install,$(DEB_CHECK) $(DEB_TEST))
+	$(call install,$(DEB_TEST))
+
+deps-check: deps
+	$(call install,$(DEB_CHECK))
+
+deps-named:
+	$(call install,$(PACKAGES))
+
+print-check-packages:
+	@echo $(DEB_CHECK)
 
 # --- packages
 
@@ -235,6 +245,8 @@ fits = for f in $(3); do \
        done | { ! grep .; }
 
 check: check-format check-layers check-c check-cppcheck check-shell
+
+check-format check-c check-cppcheck check-shell format: deps-check
 
 check-format:
 	@clang-format --dry-run -Werror $(C_FILES)
@@ -281,7 +293,7 @@ FUZZERS   := $(patsubst %.c,$(BUILD)/optimised/fuzz/%, \
 fuzz: FUZZ_SECONDS ?= 60
 FUZZ_SECONDS ?= 2
 
-# For the few seconds of `make test`, the optimiser would cost far more time than it saves.
+# For the few seconds of `.ci/run`, the optimiser would cost far more time than it saves.
 FUZZ_OPTIMISE ?= -O0
 SAN_fuzz := -fsanitize=address,undefined -g1 $(FUZZ_OPTIMISE)
 $(BUILD)/fuzz-obj/%.o: %.c
@@ -320,20 +332,27 @@ build     = kind/program $(subst -, ,$(notdir $(1)))
 
 export BUILD CACHE FUZZ_SECONDS
 
-test: deps-test
-	@mkdir -p $(BUILD)
-	@$(MAKE) --no-print-directory -j2 all $(BUILD)/asan/kubectl-etcd_backup \
-		> $(BUILD)/build.log 2>&1 || { tail -n 40 $(BUILD)/build.log; exit 1; }
+# Without ccache, every clone would compile everything again.  The tests also run without it.
+deps-ccache: deps
+	@[ -n "$(CCACHE)" ] || $(MAKE) -s deps-named PACKAGES=ccache || true
+
+test: deps-ccache
+	@[ -n "$$T" ] || printf '%s\n' \
+		"This runs the unit tests and fault matrices, tests with real etcd, sshd and S3, and a journey on kind." \
+		"It names the Debian packages that it installs, and keeps what is slow to build in $(CACHE)." \
+		"On two cores it takes about @COLD@ minutes the first time, and @WARM@ after that."
 	@e2e/run-tests $${T:+"$$T"}
 
-test-all: export LONG = yes
-test-all: export KUBERNETES_VERSION ?= latest
-test-all: test
-	@[ -n "$$T" ] || $(MAKE) --no-print-directory test-release
+test-medium: deps-ccache
+	@e2e/run-tests --sizes medium
+
+test-all: deps-ccache
+	@[ -n "$$T" ] || echo "This runs all tests, in about @ALL@ minutes on two cores.  You can stop it, and continue later."
+	@e2e/run-tests --sizes short,medium,long --continue --part $(or $(PART),1/1) $${T:+"$$T"}
 
 # krew/release always builds this machine's program.  `make packages test-release` builds all, once, and tests that one.
 test-release: PLATFORMS =
-test-release: deps-test release
+test-release: deps release
 	@$(MAKE) --no-print-directory test-archive
 	@PLUGIN=$(BUILD)/release/linux-$$(dpkg --print-architecture)/kubectl-etcd_backup \
 		e2e/run-tests ssh-login empty-root restore
@@ -353,8 +372,8 @@ chaos: deps-test all
 		$(if $(FAILURES),--failures $(FAILURES)) $(if $(TWIST),--twist $(TWIST)) \
 		$(if $(KEEP),--keep $(KEEP)) $(ROUNDS)
 
-test-unit:
-	@e2e/run-tests 'test_*'
+test-unit: deps-ccache
+	@e2e/run-tests $$(e2e/run-tests --list | grep ^test_)
 
 # the code that changes nodes: the playbook runner, journal, steps, and manifest and member parsing
 COVERED     := $(sort $(wildcard orchestrator/play/play.c orchestrator/play/play_step.c \
@@ -369,7 +388,8 @@ coverage: deps
 		> $(BUILD)/build.log 2>&1 || { tail -n 40 $(BUILD)/build.log; exit 1; }
 	@e2e/coverage $(BUILD) $(COVERED) -- $(COVER_TESTS)
 
-fuzz: deps-test
+fuzz: deps
+	$(call install,clang libclang-rt-14-dev)
 	@mkdir -p $(BUILD)
 	@$(MAKE) --no-print-directory -j2 BUILD=$(BUILD)/optimised FUZZ_OPTIMISE=-O1 $(FUZZERS) \
 		> $(BUILD)/build.log 2>&1 || { tail -n 40 $(BUILD)/build.log; exit 1; }

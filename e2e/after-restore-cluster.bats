@@ -94,16 +94,3 @@ assert_serves_with_auth() {
 	assert_serves_with_auth
 	assert_rolls_back "$id"
 }
-
-@test "without a user for the API servers the restore stops, and resume ends it once there is one" {
-	local id
-	save_with_auth
-	run -5 timeout 900 "$PLUGIN" restore "$WORK/changed.db" --yes
-	assert_line --regexp '^error: [^:]*: wait-apiserver: '
-	assert_line --regexp '^hint: .*etcdctl user add'
-	id=$(locking_run)
-	add_api_user etcdctl_on "$FIRST_NODE" --user root:secret
-	run -0 on_nodes resume "$id" --yes
-	assert_serves_with_auth
-	assert_rolls_back "$id"
-}

@@ -1,5 +1,5 @@
 # The judge of lib/applications sees real harm, and sees none where there is none.  recover.bats
-# has the applications in every `make test`, and applications-judge.bats has the judge's rules.
+# has the applications in every `.ci/run`, and applications-judge.bats has the judge's rules.
 # bats file_tags=long
 
 load lib/test
@@ -50,6 +50,19 @@ verdict() {
 
 	run -0 plugin rollback "$restore" --yes --ignore-check writers
 	assert_new_service_answers
+	assert_erasure_is_seen
+}
+
+# Without this, a verdict with no erased volume would prove nothing.
+assert_erasure_is_seen() {
+	local volume worker=${WORKER_NODES%%=*}
+	volume=$(k -n shop get pvc data-db-0 -o 'jsonpath={.spec.volumeName}')
+	on "$worker" "test -s /var/storage/$volume/table"
+	delete -n shop statefulset/db pvc/data-db-0
+	wait_for 300 "the volume to go" k wait "pv/$volume" --for delete
+	on "$worker" "test ! -e /var/storage/$volume"
+	verdict 1
+	assert_json ".harm.erasedVolumes == [\"$volume\"]"
 }
 
 assert_new_service_answers() {
@@ -109,15 +122,4 @@ assert_unharmed() {
 	end_process "$PID"
 	XDG_STATE_HOME=$WORK/elsewhere run -0 on_nodes resume "$(locking_run)" --yes
 	assert_unharmed v2
-}
-
-@test "the database's volume is erased with its PVC" {
-	local volume worker=${WORKER_NODES%%=*}
-	volume=$(k -n shop get pvc data-db-0 -o 'jsonpath={.spec.volumeName}')
-	on "$worker" "test -s /var/storage/$volume/table"
-	delete -n shop statefulset/db pvc/data-db-0
-	wait_for 300 "the volume to go" k wait "pv/$volume" --for delete
-	on "$worker" "test ! -e /var/storage/$volume"
-	verdict 1
-	assert_json ".harm.erasedVolumes == [\"$volume\"]"
 }

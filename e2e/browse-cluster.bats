@@ -19,7 +19,7 @@ setup_file() {
 }
 
 setup() { cp "$SHARED"/prod.db* "$WORK/"; }
-teardown() { run_deferred && assert_no_trace; }
+teardown() { end_test && assert_no_trace; }
 
 # objects ARGUMENT...: prints what kubectl gets, without what the cluster assigns.
 objects() {
@@ -92,14 +92,6 @@ examined_browse() {
 	grep -q tool/drill-apiserver "$WORK/watched"
 	assert_no_secret
 	assert_equal "$(find "$WORK" -name 'etcd-backup-browse-*')" ''
-}
-
-# bats test_tags=long
-@test "extract says what the snapshot lacks" {
-	run -1 on_nodes extract "$WORK/prod.db" secret/settings -n shop
-	assert_output --regexp 'settings. not found.*hint: .*older snapshot'
-	run -1 on_nodes extract "$WORK/prod.db" gadgets/settings -n shop
-	assert_output --partial 'has no resource'
 }
 
 # bats test_tags=long

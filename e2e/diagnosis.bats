@@ -1,4 +1,5 @@
 # What `recover` says of the data of three real members.  No etcd is ever started on damaged files.
+# bats file_tags=short
 
 load lib/test
 load servers/node

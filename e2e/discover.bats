@@ -1,77 +1,28 @@
-# `discover` on the real cluster: who the members are, and how their nodes are reached.
+# `discover` of three members on loopback.  discover-cluster.bats has what the API tells.
+# bats file_tags=short
 
 load lib/test
-load lib/cluster
-load lib/on-node
+load servers/node
+load servers/members
 
-setup_file() { need_cluster; }
-
-@test "discover shows the members whose pods the API lists" {
-	run -0 --separate-stderr plugin discover -o json
-	assert_json '[.members[].dataDir] == ["/var/lib/etcd", "/var/lib/etcd", "/var/lib/etcd"]'
-	assert_equal "$(jq -r '.members[].name' <<<"$output" | sort)" "$(node_names | sort)"
-	refute_stderr
-}
-
-@test "--nodes finds the same without the API" {
-	local members='[.members[] | {name, clientURL, peerURLs, dataDir, image}] | sort' by_api
-	by_api=$(plugin discover -o json | jq -c "$members")
-	KUBECONFIG=/nowhere run -0 --separate-stderr on_nodes discover -o json
-	assert_json "($members) == $by_api"
-}
+setup_file() { members_start; }
 
 @test "without the API and without --nodes, the hint names --nodes" {
-	KUBECONFIG=/nowhere run -1 plugin discover
+	run -1 plugin discover
 	assert_line --regexp '^hint: .*--nodes'
 }
 
 @test "a member that is on none of the nodes is a warning" {
 	run -0 plugin discover --nodes "${NODES%,*}"
-	assert_line --regexp "^warning: .*$THIRD_NODE.* on none of the nodes"
-}
-
-third_pod_goes() {
-	k -n kube-system delete pod "etcd-$THIRD_NODE" --force --grace-period=0 --ignore-not-found
-	! etcd_pods_listed
-}
-
-@test "a member whose pod the API does not list is found all the same" {
-	defer cluster_settles
-	change_on "$THIRD_NODE" 'systemctl stop kubelet' 'systemctl start kubelet'
-	wait_for 60 "the pod to go" third_pod_goes
-	run -0 plugin discover
-	assert_count 3 ' ok '
+	assert_line --regexp '^warning: .*cp-3.* on none of the nodes'
 }
 
 @test "ssh's configuration gives the login, a node's address, and a jump host" {
-	printf '%s\n' 'User ops' "IdentityFile $SSH_KEY" "UserKnownHostsFile $KNOWN_HOSTS" \
-		'Host third' "HostName $(address_of "$THIRD_NODE")" >"$WORK/ssh_config"
+	printf '%s\n' 'User root' "Port $SSH_PORT" "IdentityFile $ETCD_BACKUP_SSH_KEY" \
+		"UserKnownHostsFile $ETCD_BACKUP_SSH_KNOWN_HOSTS" 'Host third' 'HostName 127.0.0.23' \
+		>"$WORK/ssh_config"
 	unset "${!ETCD_BACKUP_@}"
 	run -0 plugin discover --ssh-config "$WORK/ssh_config" --ssh-jump third \
 		--nodes "${NODES%,*},third"
 	assert_count 3 ' ok '
-}
-
-@test "sudo that wants a password is refused, and the node is named" {
-	change_on "$FIRST_NODE" 'mv /etc/sudoers.d /root/' 'mv /root/sudoers.d /etc/'
-	run -1 plugin discover
-	assert_output --partial "$FIRST_NODE: sudo -n does not work"
-}
-
-@test "without the API, the members come from the host in the kubeconfig's address" {
-	sed "s|server: .*|server: https://$(address_of "$FIRST_NODE"):1|" "$KUBECONFIG" >"$WORK/down"
-	run -0 plugin discover --kubeconfig "$WORK/down"
-	assert_count 3 ' ok '
-}
-
-@test "root on a control plane needs no login there, unless another cluster is meant" {
-	local own
-	own=$FIRST_NODE=$(address_of "$FIRST_NODE")
-	install_on "$FIRST_NODE"
-	run -0 there discover --nodes "$own"
-	assert_count 1 ' ok '
-	on "$FIRST_NODE" 'cd /etc/kubernetes
-		sed "s|authority-data: .*|authority: $PWD/pki/etcd/ca.crt|" admin.conf >/opt/other.conf'
-	run -1 there discover --nodes "$own" --kubeconfig /opt/other.conf
-	assert_line --partial 'is not known'
 }

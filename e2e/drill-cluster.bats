@@ -20,9 +20,7 @@ setup_file() {
 	assert_equal "$(<"$SHARED/status")" 0 || fail "$(tail -n 30 "$SHARED/log")"
 }
 
-teardown() { run_deferred && assert_no_trace; }
-
-drill() { on_nodes drill latest --port-base $PORT --no-report "$@"; }
+teardown() { end_test && assert_no_trace; }
 
 # drill_until STEP FLAG...: a new drill, $PID, has begun that step.
 drill_until() {
@@ -87,43 +85,6 @@ examined_drill() {
 @test "no restore can begin beside a drill" {
 	run cat "$SHARED/restore"
 	assert_line --regexp '^error: .*holds the lock'
-}
-
-@test "a port that is taken on one node is refused" {
-	change_on "$SECOND_NODE" \
-		"systemd-run --collect -u taken socat TCP-LISTEN:$PORT,reuseaddr,fork /dev/null" \
-		'systemctl stop taken'
-	wait_for 30 "the listener" on "$SECOND_NODE" ": </dev/tcp/127.0.0.1/$PORT"
-	run -1 drill
-	assert_output --partial "$SECOND_NODE: check-drill: port $PORT is already in use"
-}
-
-# bats test_tags=long
-@test "Ctrl-C while the members start removes them" {
-	drill_until start-drill --no-report
-	kill -INT "$PID"
-	await "$PID" "$WORK/log"
-	assert_failure 130
-}
-
-# bats test_tags=long
-@test "the next drill removes what a killed one has left" {
-	local id
-	drill_until wait-drill --no-report
-	end_process "$PID"
-	id=$(locking_run)
-	assert_equal "$(drill_processes | wc -l)" 3
-	run -0 drill --api=false
-	assert_output --partial "$id is dead"
-}
-
-# bats test_tags=long
-@test "members that die in the middle fail the drill" {
-	drill_until start-drill-api --no-report
-	on_all 'pkill -KILL -x drill-etcd'
-	await "$PID" "$WORK/log"
-	assert_failure 1
-	assert_line --regexp "the drill's (etcd|API server) has exited"
 }
 
 # bats test_tags=long

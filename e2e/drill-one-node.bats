@@ -202,6 +202,13 @@ browse_sleeps() {
 	wait_for 150 "the command" test -s "$WORK/child" || fail "$(<"$WORK/log")"
 }
 
+@test "extract says what the snapshot lacks" {
+	run -1 try extract secret/c1
+	assert_output --regexp 'c1. not found.*hint: .*older snapshot'
+	run -1 try extract gizmos/c1
+	assert_output --partial 'has no resource'
+}
+
 @test "SIGTERM ends a browse and its command, and removes its kubeconfig" {
 	browse_sleeps
 	assert [ -s "$WORK/kubeconfig" ]

@@ -1,5 +1,6 @@
 # The program alone in a root file system: no CA files, resolv.conf, /proc, HOME or terminal.
 # `make test-release` names the released file, which gets no libraries either.
+# needs: root
 
 load lib/test
 

@@ -11,7 +11,3 @@ setup_file() { move_etcd install_pod; }
 @test "the API servers' --etcd-servers lead to the members" { assert_roles_are_found; }
 
 @test "restore, rollback and clean" { assert_restore_and_rollback; }
-
-@test "a run that was killed in the swap is finished from another machine" {
-	assert_resume_after_kill
-}

@@ -12,8 +12,15 @@ setup_file() { move_etcd install_unit; }
 
 @test "restore, rollback and clean" { assert_restore_and_rollback; }
 
+# The other machine has no journal, and the API is down: the control planes are all that it names.
 @test "a run that was killed in the swap is finished from another machine" {
-	assert_resume_after_kill
+	put_configmap hosts later
+	background "$WORK/log" "$PLUGIN" -v1 restore "$SHARED/prod.db" --yes
+	reach swap-data
+	end_process "$PID"
+	XDG_STATE_HOME=$WORK/elsewhere run -0 on_nodes resume "$(locking_run)" --yes
+	assert_equal "$(configmap hosts)" saved
+	assert_hosts_clean
 }
 
 @test "drill, browse and defrag" {

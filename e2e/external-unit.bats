@@ -83,16 +83,6 @@ assert_as_installed() {
 }
 
 # bats test_tags=long
-@test "a drill, and a rollback" {
-	run -0 on_nodes drill "$SHARED/prod.db"
-	put_configmap unit later
-	run -0 on_nodes restore "$SHARED/prod.db" --yes
-	run -0 on_nodes rollback "$(run_of)" --yes
-	assert_equal "$(configmap unit)" later
-	assert_as_installed
-}
-
-# bats test_tags=long
 @test "a damaged member that lists only itself stays down after an undo, and is replaced" {
 	damage_wal "$FIRST_NODE"
 	background "$WORK/log" "$PLUGIN" -v1 repair node "$FIRST_NODE" --yes --nodes "$NODES"

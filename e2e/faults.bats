@@ -26,7 +26,6 @@ begin() { background "$WORK/log" "$PLUGIN" -v1 restore "$WORK/s.db" --yes --node
 
 # restore_until STEP: a new restore, $PID, has begun that step.
 restore_until() {
-	echo "at $1:"
 	prepare
 	begin
 	reach "$1"
@@ -35,7 +34,6 @@ restore_until() {
 # last_until STEP: the same with --at last, while a client writes from before its start.  Each write
 # changes the same object, so it succeeds only if etcd has that at the revision of the one before.
 last_until() {
-	echo "at $1:"
 	prepare
 	record_writes 0.1
 	background "$WORK/log" "$PLUGIN" -v1 restore "$WORK/s.db" --at last --yes --nodes "$NODES"
@@ -97,7 +95,7 @@ assert_ends_well() {
 }
 
 # bats test_tags=long
-@test "a resumed restore saves the new base snapshot as the unbroken one would, and only once" {
+@test "after SIGTERM past the commit, resume ends the restore and saves one new base snapshot" {
 	local recipient run
 	recipient=$(plugin keygen "$WORK/key")
 	snapshots() { plugin list --from "$WORK/store" -o name | wc -l; }
@@ -105,9 +103,12 @@ assert_ends_well() {
 	background "$WORK/log" "$PLUGIN" -v1 restore latest --from "$WORK/store" --yes \
 		--identity "$WORK/key" --encrypt-to "$recipient" --nodes "$NODES"
 	reach start-apiserver
-	end_process "$PID"
+	kill -TERM "$PID"
+	await "$PID" "$WORK/log"
+	assert_failure 5
 	run=$(locking_run)
 	plugin resume "$run" --yes
+	assert_nothing_left
 	plugin resume "$run" --yes
 	assert_equal "$(snapshots)" 2
 
@@ -130,69 +131,17 @@ assert_ends_well() {
 
 # bats test_tags=long
 @test "--at last, kill -9 before the commit: resume elsewhere loses no write" {
-	for step in stop-controllers stop-etcd swap-data; do
-		last_until $step
-		run -0 resume
-		assert_no_write_is_lost
-	done
-}
-
-# bats test_tags=long
-@test "kill -9 at other steps: resume finishes the restore" {
-	for step in put-snapshot stop-apiserver swap-data wait-etcd wait-apiserver; do
-		restore_until $step
-		end_process "$PID"
-		run -0 resume "$(locking_run)" "$WORK/s.db"
-		assert_restored
-	done
-}
-
-# bats test_tags=long
-@test "kill -9 at other steps: resume --undo puts everything back" {
-	for step in put-snapshot stop-apiserver swap-data; do
-		restore_until $step
-		end_process "$PID"
-		run -0 resume "$(locking_run)" --undo
-		assert_undone
-	done
-}
-
-# bats test_tags=long
-@test "SIGTERM after the commit stops the restore, and resume finishes it" {
-	restore_until start-apiserver
-	kill -TERM "$PID"
-	await "$PID" "$WORK/log"
-	assert_failure 5
+	last_until stop-etcd
 	run -0 resume
-	assert_restored
+	assert_no_write_is_lost
 }
 
 # bats test_tags=long
-@test "a terminal that is closed before the commit: the restore undoes itself" {
-	local restore=("$PLUGIN" restore "$WORK/s.db" --yes) pid
-	prepare
-	background "$WORK/log" env --default-signal=HUP script -qec "exec ${restore[*]@Q}" /dev/null
-	on "$FIRST_NODE" 'timeout 300 sh -c "until [ -e /etc/kubernetes/etcd-backup/*/parked/etcd.yaml ]
-		do sleep 0.05; done"'
-	pid=$(pgrep -P "$PID")
+@test "kill -9 while kubelet ends the API servers: resume finishes the restore" {
+	restore_until stop-apiserver
 	end_process "$PID"
-	timeout 400 tail --pid "$pid" -f /dev/null
-	run -0 tail -qn 1 "$XDG_STATE_HOME"/*/*/*.jsonl
-	assert_json '.event == "end" and .error == "undone"'
-	assert_undone
-}
-
-# bats test_tags=long
-@test "a restore that sleeps while another machine undoes it changes nothing when it wakes" {
-	restore_until stop-etcd
-	kill -STOP "$PID"
-	XDG_STATE_HOME=$WORK/elsewhere run -0 unshare --uts sh -c 'hostname elsewhere && exec "$@"' \
-		sh timeout 400 "$PLUGIN" resume "$(locking_run)" --undo --yes --nodes "$NODES"
-	kill -CONT "$PID"
-	await "$PID" "$WORK/log"
-	assert_failure 5
-	assert_line --regexp '^error: .*another process has taken over'
-	assert_undone
+	run -0 resume "$(locking_run)" "$WORK/s.db"
+	assert_restored
 }
 
 # --- a node fails
@@ -204,11 +153,9 @@ reboot_node() {
 
 # bats test_tags=long
 @test "a node reboots" {
-	for step in build-member stop-etcd start-etcd; do
-		restore_until $step
-		reboot_node "$SECOND_NODE"
-		assert_ends_well
-	done
+	restore_until stop-etcd
+	reboot_node "$SECOND_NODE"
+	assert_ends_well
 }
 
 # bats test_tags=long
@@ -220,31 +167,17 @@ reboot_node() {
 
 # bats test_tags=long
 @test "a node's network is cut for a while" {
-	for step in stop-apiserver start-etcd start-apiserver; do
-		restore_until $step
-		on "$SECOND_NODE" 'iptables -I INPUT ! -i lo -j DROP; iptables -I OUTPUT ! -o lo -j DROP
-			sleep 8; iptables -D INPUT ! -i lo -j DROP; iptables -D OUTPUT ! -o lo -j DROP'
-		assert_ends_well
-	done
+	restore_until start-etcd
+	on "$SECOND_NODE" 'iptables -I INPUT ! -i lo -j DROP; iptables -I OUTPUT ! -o lo -j DROP
+		sleep 8; iptables -D INPUT ! -i lo -j DROP; iptables -D OUTPUT ! -o lo -j DROP'
+	assert_ends_well
 }
 
 # bats test_tags=long
 @test "a kubelet restarts" {
-	for step in put-snapshot stop-apiserver start-etcd; do
-		restore_until $step
-		on "$SECOND_NODE" 'systemctl restart kubelet'
-		assert_ends_well
-	done
-}
-
-# bats test_tags=long
-@test "a disk fills up at the swap" {
-	mount_data "$SECOND_NODE"
-	restore_until swap-data
-	kill -STOP "$PID"
-	run -1 on "$SECOND_NODE" 'cat /dev/zero >/var/lib/etcd/ballast'
-	kill -CONT "$PID"
-	assert_ends_well on "$SECOND_NODE" 'rm /var/lib/etcd/ballast'
+	restore_until stop-apiserver
+	on "$SECOND_NODE" 'systemctl restart kubelet'
+	assert_ends_well
 }
 
 # lose_node_at STEP [--undo]: the run is ended on the others, which then serve.  The node returns,

@@ -1,4 +1,5 @@
 # How `make` builds the program, and that nobody can look into its process.  Needs root.
+# needs: root
 
 load lib/test
 

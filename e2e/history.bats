@@ -1,4 +1,5 @@
 # `history` over the WAL of a real etcd.  orchestrator/wal/test has the WALs that are hard to get.
+# bats file_tags=short
 
 load lib/test
 load servers/node
@@ -124,7 +125,7 @@ agrees_with_etcd() {
 	wal=$(ls "$NODE"/etcd-data/member/wal/*.wal)
 	flip_bit "$wal" "$(head -c 100000 "$wal" | grep -abo damaged | cut -d : -f 1)"
 	run -0 --separate-stderr on_node history -o json
-	assert_json '(.complete | not) and all(.items[]; .name == "before")'
+	assert_json '(.complete | not) and (.items | map(.name) == ["before"])'
 	assert_stderr --partial "${wal##*/}"
 	rm "$wal"
 	run -1 on_node history

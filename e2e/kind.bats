@@ -1,4 +1,5 @@
 # The parts of kind/ that need no cluster.
+# needs: root iproute2
 
 load lib/test
 

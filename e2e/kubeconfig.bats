@@ -1,5 +1,6 @@
 # With the same kubeconfig, flags and environment, an API server gets the same from us as from the
 # real kubectl; or nothing from either.  servers/api_server.py logs what it gets.
+# needs: root docker
 
 load lib/test
 

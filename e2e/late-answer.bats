@@ -1,5 +1,6 @@
 # The cluster changes while a question is open.  The plan is then refused, and nothing is changed.
 # recover.bats has two operators on the real cluster, and revert.bats has revert and undelete.
+# bats file_tags=short
 
 load lib/test
 load lib/question

@@ -1,4 +1,5 @@
 # docs/metadata.schema.json describes the metadata files that the program writes.
+# needs: python3-jsonschema
 
 load lib/test
 

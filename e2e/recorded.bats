@@ -1,6 +1,7 @@
 # What earlier versions saved must stay readable.  e2e/recorded/record made these stores.  If a
 # test fails, fix the program, and leave the files alone.  Their certificates have expired.
 # The runs in e2e/recorded/run-format-* are read by test_recorded.c and test_list_runs.c.
+# bats file_tags=short
 
 load lib/test
 

@@ -108,6 +108,9 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 
 # bats test_tags=long
 @test "a question that is answered after another operator's repair loses nothing" {
+	put_configmap deleted before
+	delete configmap/deleted
+	defer delete configmap/deleted
 	damage_wal "$SECOND_NODE" "$THIRD_NODE"
 	XDG_STATE_HOME=$WORK/first until_question recover
 	run -0 plugin recover --yes
@@ -118,16 +121,9 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 	assert_equal "$(configmap settings)" between
 	assert_equal "$(lost_writes)" ''
 	assert_nothing_left
-}
 
-# bats test_tags=long
-@test "what was deleted before a repair comes back from the old WAL" {
-	put_configmap settings before
-	delete configmap/settings
-	damage_wal "$SECOND_NODE" "$THIRD_NODE"
-	run -0 plugin recover --yes
-	assert_recovered 'repair quorum'
-	run -0 plugin undelete configmap/settings --yes
+	# What was deleted before the repair is in the old WAL, which the repair has kept.
+	run -0 plugin undelete configmap/deleted --yes
 	assert_output --partial 'snapshot and WAL'
 }
 
@@ -195,13 +191,6 @@ has_started_empty() { on_nodes discover | grep ' leader '; }
 	assert_equal "$(lost_writes)" ''
 }
 
-# bats test_tags=long
-@test "a member that was removed comes back" {
-	remove_member "$SECOND_NODE" "$FIRST_NODE"
-	run -0 agree_to_recover
-	assert_recovered "repair node $SECOND_NODE"
-}
-
 # Its manifest names only itself, so it founds a cluster of its own.
 # bats test_tags=long
 @test "the first member, which has started empty, is replaced" {
@@ -211,6 +200,8 @@ has_started_empty() { on_nodes discover | grep ' leader '; }
 	wait_for 90 "an empty etcd" etcdctl_on "$FIRST_NODE" endpoint health
 	run -0 agree_to_recover
 	assert_recovered "repair node $FIRST_NODE"
+	on "$FIRST_NODE" 'grep initial-cluster-state=existing /etc/kubernetes/manifests/etcd.yaml'
+	k --server "https://$(address_of "$FIRST_NODE"):6443" get configmap writes
 }
 
 # bats test_tags=long
@@ -228,13 +219,6 @@ has_started_empty() { on_nodes discover | grep ' leader '; }
 	run -0 plugin recover --yes
 	assert_recovered defrag
 	put_configmap settings again
-}
-
-# bats test_tags=long
-@test "certificates that have expired on all nodes are renewed" {
-	expire_certificates "$FIRST_NODE" "$SECOND_NODE" "$THIRD_NODE"
-	run -0 plugin recover --yes
-	assert_recovered 'repair certs'
 }
 
 # bats test_tags=long

@@ -106,7 +106,7 @@ assert_all_is_well() {
 	on_all 'systemctl restart kubelet'
 	run -0 on_nodes repair certs --yes
 	assert_line --partial 'copy /etc/kubernetes/admin.conf'
-	on_all "openssl x509 -checkend 86400 -in /var/lib/kubelet/pki/kubelet-client-current.pem
+	on_all "openssl x509 -checkend 86400 -in $pem &&
 		grep -q kubelet-client-current.pem $K/kubelet.conf"
 	assert_all_is_well
 }

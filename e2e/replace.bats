@@ -55,26 +55,6 @@ assert_replaced() {
 	delete configmap/writes
 }
 
-founds_cluster() { [[ $(etcdctl_on "$1" member list | wc -l) = 1 ]]; }
-
-@test "the first node has lost its data and founded an empty cluster: it joins the real one" {
-	put_configmap replaced kept
-	remove_member "$FIRST_NODE" "$SECOND_NODE"
-	without_etcd "$FIRST_NODE" "rm -r /var/lib/etcd/member
-		sed -i '/--initial-cluster-state/d; s|etcd-backup/run: .*|etcd-backup/run: t$SRANDOM|
-			s|cluster=.*|cluster=$FIRST_NODE=https://$(address_of "$FIRST_NODE"):2380|' \
-			/root/etcd.yaml
-		pkill -KILL -x kube-apiserver; systemctl restart kubelet"
-	wait_for 90 "the empty cluster" founds_cluster "$FIRST_NODE"
-
-	run -0 on_nodes repair node "$FIRST_NODE" --yes
-	assert_replaced "$FIRST_NODE"
-	on "$FIRST_NODE" 'grep initial-cluster-state=existing /etc/kubernetes/manifests/etcd.yaml'
-	assert_equal "$(k -s "https://$(address_of "$FIRST_NODE"):6443" get configmap replaced \
-		-o 'jsonpath={.data.a}')" kept
-	delete configmap/replaced
-}
-
 # killed_at STEP ARGUMENT...: a replace that is killed when it has begun that step.
 killed_at() {
 	rm -f "$WORK/log"

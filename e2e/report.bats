@@ -1,4 +1,5 @@
 # The HTML report of made-up runs in a real browser, and where --report may write.
+# needs: chromium
 
 load lib/test
 

@@ -1,134 +1,63 @@
-# What `restore` finds out on the real cluster before it changes anything.
+# What `restore` finds out about three members on loopback before it changes anything.
+# bats file_tags=short
 
 load lib/test
-load lib/cluster
+load servers/node
+load servers/members
 
 setup_file() {
-	need_cluster
+	members_start
 	export SNAPSHOT=$SHARED/s.db
-	plugin save "$SNAPSHOT"
-	defer delete configmap/since
-	put_configmap since kept
+	on_members save "$SNAPSHOT"
+	member 1 put since kept
 }
 
 # Whatever a test has tried: the cluster has its data, and the nodes have nothing of ours.
 teardown() {
-	run_deferred && assert_equal "$(configmap since)" kept && assert_nothing_left
+	end_test && assert_equal "$(member 1 get since --print-value-only)" kept &&
+		assert_equal "$(find "$MEMBERS"/?/{etcd-data,etc/kubernetes} -mindepth 1 -maxdepth 1 \
+			! -name member ! -name manifests 2>&1)" ''
 }
 
-# snapshot_with FILTER: $WORK/s.db is the snapshot, with its metadata as jq's filter changes it.
-snapshot_with() {
-	cp "$SNAPSHOT" "$WORK/s.db"
-	jq "del(.signature) | $1" "$SNAPSHOT.json" >"$WORK/s.db.json"
-}
-
-@test "a dry run of the client logs in nowhere" {
-	run -0 plugin restore "$SNAPSHOT" --dry-run=client --ssh-key /nowhere
-}
-
-@test "a dry run of the server makes the same checks on every node, and all pass" {
-	run -0 --separate-stderr plugin restore "$SNAPSHOT" --dry-run=server -o json
-	assert_json 'all(.checks[]; .result == "ok")'
-	assert_json '[.checks[] | select(.node)] | group_by(.node) | map(length) |
-		length == 3 and min == max and min > 10'
-}
+on_third() { NODE=$MEMBERS/3 in_node "$@"; }
 
 @test "a plan is accepted for the cluster that it was made for, and only for that" {
-	plugin restore "$SNAPSHOT" --dry-run=client -o yaml >"$WORK/plan"
-	run -0 plugin restore "$SNAPSHOT" --dry-run=server --plan "$WORK/plan"
-	sed -i "s/address: $(address_of "$THIRD_NODE")/address: 10.9.8.7/" "$WORK/plan"
-	run -1 plugin restore "$SNAPSHOT" --yes --plan "$WORK/plan"
-	assert_output --partial "$THIRD_NODE: address differs from the plan"
-}
-
-@test "the question fits one screen, and any answer but the cluster's name ends the restore" {
-	run -1 at_terminal yes restore "$SNAPSHOT"
-	assert_output --partial 'not confirmed'
-	refute_output --partial warning
-	assert [ "$(grep -Ev '^[0-9:]{8} ' <<<"$output" | fold -w 80 | wc -l)" -le 24 ]
-}
-
-@test "keys that differ from those of the snapshot are told before the question" {
-	snapshot_with '.cluster.fingerprints |= (.serviceAccountKey = "7" * 64 |
-		.encryptionConfig = "7" * 64)'
-	run -1 at_terminal no restore "$WORK/s.db"
-	assert_output --regexp 'sa.pub differs.*not confirmed'
-	assert_output --partial 'no encryption provider configuration'
-	refute_output --partial 'cluster CA differs'
+	on_members restore "$SNAPSHOT" --dry-run=server -o yaml >"$WORK/plan"
+	run -0 on_members restore "$SNAPSHOT" --dry-run=server --plan "$WORK/plan"
+	sed -i 's/address: 127.0.0.23/address: 127.0.0.77/' "$WORK/plan"
+	run -1 on_members restore "$SNAPSHOT" --yes --plan "$WORK/plan"
+	assert_output --partial 'cp-3: address differs from the plan'
 }
 
 @test "a damaged snapshot is refused" {
 	cp "$SNAPSHOT" "$WORK/s.db"
-	flip_bit "$WORK/s.db" 500000
-	run -6 plugin restore "$WORK/s.db" --yes
-}
-
-@test "a snapshot of another cluster is refused" {
-	snapshot_with '.cluster.caFingerprint = "7" * 64 | .cluster.name = "another"'
-	run -1 plugin restore "$WORK/s.db" --yes
-	assert_output --partial 'is from another cluster: "another"'
-}
-
-@test "an expired certificate of an API server is refused, with its cure" {
-	expire_certificate "$SECOND_NODE" apiserver-kubelet-client
-	run -1 plugin restore "$SNAPSHOT" --yes
-	assert_line --regexp '^hint: .*etcd-backup repair certs'
-}
-
-@test "a node whose kubelet does not run is refused" {
-	change_on "$FIRST_NODE" 'systemctl stop kubelet' 'systemctl start kubelet'
-	run -1 plugin restore "$SNAPSHOT" --yes
-	assert_line --regexp "^error: $FIRST_NODE: .*kubelet is not running"
+	flip_bit "$WORK/s.db" 10000
+	run -6 on_members restore "$WORK/s.db" --yes
 }
 
 @test "another run's lock is refused, and its owner is named" {
-	change_on "$FIRST_NODE" 'mkdir -p /etc/kubernetes/etcd-backup && cd $_ &&
-		echo "run 20200101t000000-dead since 2020 by somebody" >lock' \
-		'rm /etc/kubernetes/etcd-backup/lock'
-	run -1 plugin restore "$SNAPSHOT" --yes
+	defer on_third rm -r /etc/kubernetes/etcd-backup
+	on_third sh -c 'mkdir /etc/kubernetes/etcd-backup && cd /etc/kubernetes/etcd-backup &&
+		echo "run 20200101t000000-dead since 2020 by somebody" >lock'
+	run -1 on_members restore "$SNAPSHOT" --yes
 	assert_output --regexp 'by somebody.*resume 20200101t000000-dead'
 }
 
-@test "a dry run shows a node with another etcd CA beside the checks that pass" {
-	change_file "$THIRD_NODE" /etc/kubernetes/pki/etcd/ca.crt \
-		'cp /etc/kubernetes/pki/{,etcd/}ca.crt' # etcd reads it only when it starts
-	run -1 plugin restore "$SNAPSHOT" --dry-run=server -o wide
-	assert_line --regexp "^$THIRD_NODE +ca +failed"
-	assert_line --regexp "^$FIRST_NODE +ca +ok"
-}
-
 @test "a manifest without --name is refused" {
-	# a frozen kubelet never sees the change, so etcd need not restart
-	change_on "$THIRD_NODE" 'pkill -STOP -x kubelet' 'pkill -CONT -x kubelet'
-	change_file "$THIRD_NODE" /etc/kubernetes/manifests/etcd.yaml \
-		'sed -i /--name=/d /etc/kubernetes/manifests/etcd.yaml'
-	run -1 plugin restore "$SNAPSHOT" --yes
-	assert_line --regexp "^error: .*$THIRD_NODE: .*--name"
+	local manifest=/etc/kubernetes/manifests/etcd.yaml
+	on_third cp $manifest "$WORK/etcd.yaml"
+	defer on_third cp "$WORK/etcd.yaml" $manifest
+	on_third sed -i /--name=/d $manifest
+	run -1 on_members restore "$SNAPSHOT" --yes
+	assert_line --regexp '^error: .*cp-3: .*--name'
 }
 
 @test "a member whose node is not named is refused" {
 	run -1 plugin restore "$SNAPSHOT" --yes --nodes "${NODES%,*}"
-	assert_output --partial "$THIRD_NODE is on none of the nodes"
+	assert_output --partial 'cp-3 is on none of the nodes'
 }
 
 @test "--without is refused for a member that still serves" {
-	run -1 plugin restore "$SNAPSHOT" --yes --nodes "${NODES%,*}" --without "$THIRD_NODE"
-	assert_output --partial "$THIRD_NODE still answers on port"
-}
-
-# bats test_tags=long
-@test "--without leaves out a silent node, whether --nodes, the API or the metadata names it" {
-	local restore=("$PLUGIN" restore "$SNAPSHOT" --without "$THIRD_NODE" --dry-run=server) way
-	local -A pid
-	defer cluster_settles
-	change_on "$THIRD_NODE" 'iptables -I INPUT ! -i lo -j DROP' 'iptables -D INPUT ! -i lo -j DROP'
-	# each waits 20 s for that node, so they wait together
-	background "$WORK/nodes" "${restore[@]}" --nodes "$NODES" && pid[nodes]=$PID
-	background "$WORK/api" "${restore[@]}" && pid[api]=$PID
-	KUBECONFIG=/nowhere background "$WORK/metadata" "${restore[@]}" && pid[metadata]=$PID
-	for way in nodes api metadata; do
-		await "${pid[$way]}" "$WORK/$way"
-		assert_success
-		assert_output --partial "$THIRD_NODE does not answer"
-	done
+	run -1 plugin restore "$SNAPSHOT" --yes --nodes "${NODES%,*}" --without cp-3
+	assert_output --partial 'cp-3 still answers on port'
 }

@@ -14,7 +14,7 @@ setup_file() {
 }
 
 teardown() {
-	run_deferred && assert_equal "$(configmap since)" kept && assert_nothing_left
+	end_test && assert_equal "$(configmap since)" kept && assert_nothing_left
 }
 
 @test "a restore tool that does not work is undone, and the report says where" {

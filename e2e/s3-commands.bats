@@ -1,4 +1,5 @@
 # The commands as a user gives them, with a real S3 server that checks signatures.
+# bats file_tags=short
 
 load lib/test
 load servers/node

@@ -42,9 +42,13 @@ serve() {
 }
 
 try_seeds() {
-	need_built plain/test/e2e/programs/salvage/seeds
-	run -0 "$BUILD/plain/test/e2e/programs/salvage/seeds" "$NODE/etcd-data/member" \
-		"$SHARED/record.json" "$1" "$SHARED"/{old.db,earlier-*}
+	local seeds=plain/test/e2e/programs/salvage/seeds
+	need_built $seeds
+	# bats shows this only if the test fails, and the files are then kept.
+	echo "to repeat it with this database: env -C $KEPT sh -c '$BUILD/$seeds" \
+		"node/etcd-data/member shared/record.json $1 shared/old.db shared/earlier-*'"
+	run -0 "$BUILD/$seeds" "$NODE/etcd-data/member" "$SHARED/record.json" "$1" \
+		"$SHARED"/{old.db,earlier-*}
 	echo "# $output" >&3
 }
 

@@ -1,4 +1,5 @@
 # Faults in the middle of a save.  Nothing half-written may stay, and no secret may show.
+# bats file_tags=short
 
 load lib/test
 load servers/node
@@ -76,7 +77,8 @@ assert_nothing_stored() {
 	hanging_save
 	end_process "$PID"
 	part=$(ls -d "$STORE"/.*.part-*)
-	assert_equal "$(plugin list --from "$STORE" -o name)" ''
+	run -0 --separate-stderr plugin list --from "$STORE" -o name
+	refute_output
 	save "$STORE"
 	touch -c -d '25 hours ago' "$part"
 	assert [ -e "$part" ]
@@ -102,7 +104,8 @@ assert_nothing_stored() {
 
 @test "save --prune discards what the store has changed: the snapshot, or only the keys" {
 	run -6 on_node save --to s3://rot/prod --plaintext --compress none --prune --keep-last 1
-	assert_equal "$(plugin list --from s3://rot/prod -o name)" ''
+	run -0 --separate-stderr plugin list --from s3://rot/prod -o name
+	refute_output
 	run -6 save s3://rotpki/prod --with-pki --prune --keep-last 1
 	assert_line --regexp '^error: .*stored copy.*control plane'
 	run -0 --separate-stderr plugin list --from s3://rotpki/prod --check -o name

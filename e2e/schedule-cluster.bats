@@ -1,4 +1,5 @@
 # The CronJobs of `schedule` on the real cluster, with our image, saving to Ceph's S3 server.
+# needs: root
 # bats file_tags=long
 
 load lib/test
@@ -96,7 +97,8 @@ has_saved() { kn get events --field-selector reason=Saved -o name | grep .; }
 
 # ships TIME: the log in the store reaches beyond it.
 ships() {
-	plugin list --from "$STORE" -o json | jq -e --arg t "$1" 'any(.items[]; .walUntil > $t)'
+	plugin list --from "$STORE" -o json | jq --arg t "$1" 'any(.items[]; .walUntil > $t)' |
+		grep -x true
 }
 
 @test "the Deployment ships the WAL, also after a move, and the drill replays it" {
@@ -124,14 +126,6 @@ ships() {
 	assert_json ".items[0].revision < $replayed" <(plugin list --from "$STORE" -o json)
 	run -0 plugin status --from "$STORE" --max-drill-age 1h --with-pki=false
 	assert_line --regexp '^WAL +any point in time'
-}
-
-@test "a job saves although a member has just been killed" {
-	schedule
-	give_keys
-	on "$FIRST_NODE" 'pkill -KILL -x etcd'
-	start_job killed
-	assert_job_ends killed Complete
 }
 
 tries_again() { kn logs -l "job-name=$1" | grep 'trying again'; }

@@ -9,6 +9,7 @@
 # etcd_units and unit_log need systemd: they are tested on the cluster.
 # rebuild.bats runs listeners and copy_from_image, and rebuild-more.bats set_server.
 # first-use.bats runs make_manifest, and schedule-cluster.bats load_image.
+# needs: root iproute2
 # shellcheck disable=SC2016 # for inner shells
 
 load lib/test

@@ -1,5 +1,6 @@
 # The driver of s3:// against Ceph's radosgw, which checks signatures, and against a server that
 # misbehaves.  The cases are in programs/s3/test_store_s3.c.
+# needs: root
 
 load lib/test
 

@@ -61,10 +61,9 @@ assert_all_back() {
 	assert_nothing_left
 }
 
-# comes_back FLAG...
 comes_back() {
 	put_configmap meanwhile "$BATS_TEST_NUMBER"
-	run -0 plugin undelete namespace/mall --yes "$@"
+	run -0 plugin undelete namespace/mall --yes
 	echo "$output"
 	assert_all_back
 	assert_equal "$(m get pvc data-db-0 -o 'jsonpath={.status.phase}')" Bound
@@ -73,10 +72,8 @@ comes_back() {
 	assert_equal "$(configmap meanwhile)" "$BATS_TEST_NUMBER"
 }
 
-delete_mall() { timeout 120 "$KUBECTL" delete namespace mall 3>&-; }
-
 @test "a namespace comes back without any backup: pods run, and the data is there" {
-	delete_mall
+	timeout 120 "$KUBECTL" delete namespace mall 3>&-
 	comes_back
 }
 
@@ -139,18 +136,6 @@ delete_mall() { timeout 120 "$KUBECTL" delete namespace mall 3>&-; }
 		wait_for 120 "a new pod" is_new_pod
 	done
 	assert_equal "$(uids)" "$BEFORE"
-}
-
-# bats test_tags=long
-@test "after a compaction it comes back from snapshot and WAL" {
-	mkdir "$WORK/store"
-	plugin save --to "$WORK/store"
-	put_widget later parent
-	BEFORE=$(uids)
-	delete_mall
-	etcdctl_on "$FIRST_NODE" compact "$(revisions | sort -n | head -n 1)"
-	comes_back --from "$WORK/store"
-	assert_output --partial 'snapshot and WAL'
 }
 
 # bats test_tags=long

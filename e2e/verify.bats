@@ -1,4 +1,5 @@
 # Damage to what `save` has stored.  `verify` finds it, and `restore` does not go on.
+# bats file_tags=short
 
 load lib/test
 load servers/node

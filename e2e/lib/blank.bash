@@ -1,5 +1,6 @@
 # Blank hosts of kind/blank, and clusters that kubeadm makes on them.  Needs lib/base and
 # lib/kind, and not bats.  $KIND_CLUSTER keeps them apart from the cluster of kind/up.
+# needs: root docker
 # shellcheck disable=SC2154 # kind/blank names the hosts
 
 # blank_up NAME[=ALIAS]...: as kind_up; $NODES has only these.

@@ -1,5 +1,6 @@
 # For tests on the real cluster.  e2e/run-tests runs the files that load this one at a time.
 # A test leaves the cluster working, and defers the undoing of whatever it breaks.
+# needs: docker
 # shellcheck disable=SC2154 # kind_up sets $NODES
 
 load lib/kind

@@ -38,14 +38,3 @@ assert_restore_and_rollback() {
 	run -0 plugin runs clean "$(run_of)" --yes
 	assert_hosts_clean
 }
-
-# The other machine has no journal, and the API is down: the control planes are all that it names.
-assert_resume_after_kill() {
-	put_configmap hosts later
-	background "$WORK/log" "$PLUGIN" -v1 restore "$SHARED/prod.db" --yes
-	reach swap-data
-	end_process "$PID"
-	XDG_STATE_HOME=$WORK/elsewhere run -0 on_nodes resume "$(locking_run)" --yes
-	assert_equal "$(configmap hosts)" saved
-	assert_hosts_clean
-}

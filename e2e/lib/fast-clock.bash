@@ -5,6 +5,7 @@
 # fast_clock_start SECONDS: the clock begins so long ago.  $FAST_PLUGIN is the program.
 fast_clock_start() {
 	export FAST_CLOCK=$WORK/fast-clock
+	need_built kubectl-etcd_backup
 	FAST_PLUGIN=${FAST_PLUGIN:-$BUILD/kubectl-etcd_backup}
 	mkdir "$FAST_CLOCK"
 	mkfifo "$FAST_CLOCK"/{step,done}

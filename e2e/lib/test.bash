@@ -5,6 +5,7 @@
 #   $PLUGIN   the program under test: built with ASan and UBSan, unless the caller names another
 #   $SHARED   a directory for what setup_file makes; tests only read it
 #   $WORK     the test's own directory; in setup_file it is $SHARED
+# needs: bats bats-assert bats-support openssh-client openssl jq python3 curl procps age zstd
 # shellcheck disable=SC2154 # `run` sets $output and $stderr
 
 bats_require_minimum_version 1.5.0
@@ -67,9 +68,29 @@ need_kubernetes() {
 
 # --- what lib/base has deferred, or started
 
-teardown() { run_deferred; }
+teardown() { end_test; }
 # bats shows this only if setup_file has failed, where it does not print the last output itself
 teardown_file() { echo "${output:-}" && run_deferred; }
+
+# end_test: a file with a teardown of its own calls this first.
+end_test() {
+	[[ -n ${BATS_TEST_COMPLETED:-}${BATS_TEST_SKIPPED:-} ]] || keep_input
+	run_deferred
+}
+
+# Real servers make other files in each run, so a failure may never come again without these.
+# $KEPT gets `work`, `shared` and, with servers/node, `node`.  Files of over 100 MiB are left out.
+KEPT=${KEPT_INPUT:-$BUILD/test-logs/input}/${BATS_TEST_NUMBER:-0}
+keep_input() {
+	local pair
+	rm -rf "$KEPT"
+	for pair in "work=$WORK" "shared=$SHARED" "node=${MEMBERS:-${NODE:-}}"; do
+		[[ -d ${pair#*=} ]] || continue
+		install -d -m 700 "$KEPT" "$KEPT/${pair%%=*}"
+		env -C "${pair#*=}" find . -xdev -type f -size -101M \
+			-exec cp --parents -t "$KEPT/${pair%%=*}" {} + 2>/dev/null || true
+	done
+}
 
 # await PID LOG: like `run`, for a process of `background`: sets $status and $output.
 await() {

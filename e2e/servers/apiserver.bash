@@ -4,6 +4,7 @@
 # node_with_api exports what node_start does, and:
 #   $API_PORT
 #   $ADMIN      a kubeconfig; its cluster is called prod
+# needs: docker
 # shellcheck disable=SC2154 # lib/test and servers/node set the variables
 
 k() {

@@ -3,6 +3,7 @@
 # azurite_start makes the container `backups`, and exports:
 #   $AZURITE_PORT
 #   $AZURE_STORAGE_SAS_URL   a SAS URL of that container, with all that the plugin needs
+# needs: npm
 # shellcheck disable=SC2154 # lib/test sets $WORK and $CACHE
 
 AZURITE_VERSION=3.35.0

@@ -1,5 +1,6 @@
 # Three nodes of servers/node, which must be loaded, too.  Their members are one cluster, without
 # TLS.  The node cp-N has the address 127.0.0.2N, and its files are in $MEMBERS/N.
+# needs: nftables
 # shellcheck disable=SC2154 # lib/test sets $ETCD
 
 NODES=cp-1=127.0.0.21,cp-2=127.0.0.22,cp-3=127.0.0.23
@@ -42,6 +43,7 @@ members_start() {
 	MEMBERS=$(mktemp -d /var/lib/etcd-backup-test.XXXXXX)
 	defer rm -rf "$MEMBERS"
 	SSH_PORT=$(free_port 8)
+	export MEMBERS SSH_PORT
 	for i in 1 2 3; do
 		NODE=$MEMBERS/$i
 		mkdir -p "$NODE"/{bin,etc/kubernetes/manifests,etc-work}
@@ -78,4 +80,4 @@ member_cut_off() {
 	N
 	wait_for 60 "cp-$1 without a leader" has_no_leader "$1"
 }
-has_no_leader() { member "$1" endpoint status -w json | jq -e '.[0].Status.leader == null'; }
+has_no_leader() { member "$1" endpoint status -w json | jq '.[0].Status.leader' | grep -x null; }

@@ -7,6 +7,7 @@
 #                         logs
 #   $ETCD_PORT, $SSH_PORT
 #   ETCD_BACKUP_SSH_*      the login
+# needs: root openssh-server iproute2
 # shellcheck disable=SC2154 # lib/test sets $WORK and $ETCD
 
 # on_node COMMAND ARGUMENT...: the plugin, which is told where the node is.

@@ -6,6 +6,7 @@
 #   user         a key that all users may log in with
 #   authorized   the authorized_keys of all users
 #   PORT.log     what the sshd at that port has logged
+# needs: root openssh-server sudo
 
 # new_key NAME [SSH-KEYGEN-FLAG...]: $SSHD/NAME and $SSHD/NAME.pub; ed25519 without a passphrase.
 new_key() { ssh-keygen -q -t ed25519 -N '' -C '' -f "$SSHD/$1" "${@:2}"; }

@@ -1,6 +1,7 @@
 # The node of servers/apiserver, with a real systemd that sees cgroup v2 only.  It is the first
 # process of new namespaces, and has a subtree of this machine's unified hierarchy.  The network is
 # this machine's.  Load servers/node and servers/apiserver, too.
+# needs: systemd
 # shellcheck disable=SC2154 # lib/test and servers/node set the variables
 
 # in_machine PROGRAM...: runs it beside that systemd.

@@ -6,6 +6,10 @@ load lib/test
 load lib/cluster
 load lib/applications
 
+export KIND_CLUSTER=second
+
+setup_file() { defer kind/down; }
+
 setup() {
 	need_cluster
 	defer drop_broken_cluster

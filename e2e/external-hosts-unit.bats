@@ -6,6 +6,8 @@ load lib/cluster
 load lib/external
 load lib/external-hosts
 
+export KIND_CLUSTER=second
+
 setup_file() { move_etcd install_unit; }
 
 @test "the API servers' --etcd-servers lead to the members" { assert_roles_are_found; }

@@ -5,6 +5,10 @@ load lib/test
 load lib/cluster
 load lib/on-node
 
+export KIND_CLUSTER=second
+
+setup_file() { defer kind/down; }
+
 setup() {
 	need_cluster
 	defer drop_broken_cluster

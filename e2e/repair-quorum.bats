@@ -7,10 +7,6 @@ load lib/cluster
 load lib/failures
 
 setup() {
-	if [[ $BATS_TEST_DESCRIPTION = five* ]]; then
-		export CONTROL_PLANES=5
-		defer kind/down
-	fi
 	need_cluster
 	defer drop_broken_cluster
 	defer delete configmap/writes
@@ -28,8 +24,6 @@ assert_all_is_back() {
 	assert_new_pods_run
 	assert_nothing_left
 }
-
-is_electing() { on "$1" 'curl -fs 127.0.0.1:2381/metrics' | grep -x 'etcd_server_has_leader 0'; }
 
 # kill_at STEP: sets $RUN.
 kill_at() {
@@ -85,16 +79,4 @@ kill_at() {
 	assert_output --partial 'cannot simply go on alone'
 	assert_equal "$(etcdctl_on "$FIRST_NODE" del /later)" 1
 	assert_all_is_back
-}
-
-@test "five members: two survive, two are damaged, and one is gone" {
-	local gone=$CLUSTER-control-plane5
-	damage_wal "$FIRST_NODE" "$SECOND_NODE"
-	docker kill "$gone"
-	NODES=${NODES%,*}
-	wait_for 60 "the end of the quorum" is_electing "$THIRD_NODE"
-	run -0 on_nodes repair quorum --yes --without "$gone"
-	assert_equal "$(etcdctl_on "$FIRST_NODE" member list | grep -c ', false$')" 4
-	assert_equal "$(lost_writes)" ''
-	wait_for 60 "members that agree" members_agree
 }

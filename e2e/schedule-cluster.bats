@@ -5,10 +5,13 @@
 load lib/test
 load lib/cluster
 
+export KIND_CLUSTER=second
+
 NAMESPACE=etcd-backup-test
 
 setup_file() {
 	local settings
+	defer kind/down
 	need_cluster
 	# shellcheck disable=SC2046 # a word for each node
 	load_image $(node_names)

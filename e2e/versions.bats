@@ -5,6 +5,8 @@
 load lib/test
 load lib/cluster
 
+export KIND_CLUSTER=second
+
 WAL=/var/lib/etcd-wal
 
 move_log() {
@@ -23,7 +25,7 @@ assert_works_with() {
 
 @test "a cluster with a --wal-dir is saved, drilled, restored, rolled back and cleaned" {
 	need_cluster
-	defer kind/down # no other test expects such a cluster
+	defer kind/down
 	for node in $(node_names); do move_log "$node"; done
 	cluster_settles
 	run -0 --separate-stderr on_nodes discover -o json

@@ -1,4 +1,6 @@
 # For tests on the real cluster.  e2e/run-tests runs the files that load this one at a time.
+# A long file that spoils its cluster exports KIND_CLUSTER=second, and deletes that at its end.  It
+# can then run beside the others.
 # A test leaves the cluster working, and defers the undoing of whatever it breaks.
 # needs: docker
 # shellcheck disable=SC2154 # kind_up sets $NODES

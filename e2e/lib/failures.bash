@@ -28,6 +28,9 @@ lost_writes() {
 	grep -vwFf <(echo "${keys:-none}") "$WORK/acknowledged" || true
 }
 
+# is_electing NODE: its member runs, and has no leader.
+is_electing() { on "$1" 'curl -fs 127.0.0.1:2381/metrics' | grep -x 'etcd_server_has_leader 0'; }
+
 # --- failures.  damage_wal and switch_off are in lib/kind.
 
 # empty_member NODE...: they lose etcd's data at the same instant.  Name all members, or one that

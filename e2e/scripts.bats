@@ -5,7 +5,7 @@
 # decompressor (test_upload.c), relay_offer and relay_fetch (test_relay.c), compress_small
 # (test_collect.c).
 # save-slow-link.bats runs compressed_grpc and file_through.
-# pitr.bats runs copy_etcd.
+# pitr.bats runs copy_etcd, and disks.bats unmounted.
 # etcd_units and unit_log need systemd: they are tested on the cluster.
 # rebuild.bats runs listeners and copy_from_image, and rebuild-more.bats set_server.
 # first-use.bats runs make_manifest, and schedule-cluster.bats load_image.
@@ -13,18 +13,11 @@
 # shellcheck disable=SC2016 # for inner shells
 
 load lib/test
+load lib/scripts
 
 POD=0123456789abcdef0123456789abcdef # the UID of a static pod
 
-setup_file() {
-	need_built gen/texts.c
-	python3 - "$BUILD/gen/texts.c" "$SHARED" <<-'P'
-		import re, sys
-		text = open(sys.argv[1]).read()
-		for name, data in re.findall(r'script_(\w+)\[\] = {(.*?)0};', text, re.S):
-		    open(f'{sys.argv[2]}/{name}', 'wb').write(bytes.fromhex(re.sub('0x|,', '', data)))
-	P
-}
+setup_file() { extract_scripts; }
 
 setup() {
 	cd "$WORK" || return

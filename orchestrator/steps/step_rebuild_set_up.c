@@ -121,8 +121,17 @@ int step_put_files(struct node *node, const struct play_ctx *ctx, uint64_t deadl
 int step_drop_files(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
-	if (node_run(node, argv(SH(drop_files), RUN_PATH(ctx->run, NULL)), deadline, NULL, err))
-		return -1;
+	scoped(mem) char *run = path_run(ctx, NULL);
+
+	if (node_run(node, argv(SH(drop_files), run), deadline, NULL, err)) {
+		if (err->code != ERR_REMOTE)
+			return -1;
+		return err_hint(err,
+				"copy the old file to its place, or keep the present one by "
+				"deleting its line in %s/made; then: kubectl etcd-backup resume "
+				"%s --undo",
+				run, ctx->run);
+	}
 	return node_run(node, argv("systemctl", "daemon-reload"), deadline, NULL, err);
 }
 

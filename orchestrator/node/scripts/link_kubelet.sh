@@ -10,5 +10,6 @@ if [ ! -e "$2" ]; then
 	done >"$first")
 	sync -d "$first"
 	ln -sf "$first" "$2"
+	sync "${2%/*}"
 fi
 sed -i "s|\(client-[a-z]*\)-data: .*|\1: $2|" "$1"

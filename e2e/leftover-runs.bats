@@ -57,8 +57,8 @@ unfinished_run() {
 	assert_equal "$(cat "${journal%/*}"/*)" "$line"
 }
 
-# On a cluster without a quorum the API servers stop before the snapshot is sent.
-@test "resume asks for a snapshot that has not arrived, although the API server is stopped" {
+# Without a quorum the API servers stop before the snapshot is sent, and etcd before it is synced.
+@test "resume asks for a snapshot that is not on the node, although the services are stopped" {
 	local runs=/etc/kubernetes/etcd-backup state
 	node_restorable
 	state=$(on_node discover -o json | jq --arg data "$NODE/etcd-data" \
@@ -68,9 +68,14 @@ unfinished_run() {
 		playbookSHA256: $book, snapshotSHA256: $book}')
 	state_of $RUN "$state"
 	in_node install -m 600 <(echo "run $RUN since then by test") $runs/lock
-	in_node touch $runs/$RUN/stopped-kube-apiserver
-	run -1 on_node resume $RUN --yes
-	assert_line --regexp "^hint: nothing was changed; name the snapshot again: resume $RUN SNAP"
+	for service in kube-apiserver etcd; do
+		in_node touch $runs/$RUN/stopped-$service
+		run -1 on_node resume $RUN --yes
+		assert_line --regexp "^hint: no data was replaced; name the snapshot again: resume $RUN SN"
+	done
+	etcdctl snapshot save "$WORK/other.db"
+	run -1 on_node resume $RUN "$WORK/other.db" --yes
+	assert_line --partial "other.db is not the snapshot of run $RUN"
 }
 
 @test "clean removes the stray data of an undone run, and leaves the member's" {

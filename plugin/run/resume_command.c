@@ -32,7 +32,7 @@ static int check_snapshot_on_nodes(struct play_ctx *ctx, struct fleet *fleet, st
 			"no data was replaced; begin again: resume %s --undo; then: rollback %s",
 			ctx->run, ctx->target_run);
 	return err_hint(err,
-			"nothing was changed; name the snapshot again: resume %s SNAPSHOT; or go "
+			"no data was replaced; name the snapshot again: resume %s SNAPSHOT; or go "
 			"back: resume %s --undo",
 			ctx->run, ctx->run);
 }
@@ -44,10 +44,13 @@ static int find_snapshot(const struct options *opts, struct plan *plan, struct f
 	const char *named = opts->arg_count > 1 ? opts->args[1] : NULL;
 	const char *journalled = tree_string(earlier->journal.header, "snapshot");
 
-	if (!earlier->record->ctx.snapshot_sha256 || earlier->phase > PHASE_API_STOPPED)
+	if (!earlier->record->ctx.snapshot_sha256 || earlier->phase >= PHASE_SWAPPED)
 		return 0;
-	/* as a rule they have it by then, but a cluster that is down stops its API servers first */
-	if (earlier->phase == PHASE_API_STOPPED &&
+	/*
+	 * As a rule they have it by then.  But a cluster that is down is stopped before the
+	 * snapshot is synced, so a power cut may have taken it.
+	 */
+	if (earlier->phase >= PHASE_API_STOPPED &&
 	    !check_snapshot_on_nodes(&plan->ctx, fleet, NO_ERR))
 		return 0;
 	if (!named && !journalled)

@@ -593,6 +593,16 @@ put_widget() {
 	n get secret good
 }
 
+@test "a Secret that is not read back is removed again, whatever the API server's error is" {
+	etcdctl put "/registry/secrets/$NS/odd" k8s:enc:aescbc:v1:key1:short
+	etcdctl del "/registry/secrets/$NS/odd"
+	defer etcdctl del "/registry/secrets/$NS/odd"
+	run -3 undelete secret/odd --yes
+	assert_line --regexp '^warning: secrets/odd .*removed again'
+	assert_equal "$(etcdctl get "/registry/secrets/$NS/odd" -w json | jq '.count // 0')" 0
+	wait_for 30 "a list of Secrets" n get secrets
+}
+
 # fault_matrix POINTS: the connection to the node is cut at so many points of the writing, or hangs
 # there until the process is killed.  All requests to etcd and to the API server go through it.
 fault_matrix() {

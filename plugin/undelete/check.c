@@ -111,8 +111,10 @@ static void note_listed(void *arg, const struct tree *object)
 						     sizeof(struct item *), compare_ids)
 					   : NULL;
 
-	if (found)
-		(*found)->error = error_with(*found, object);
+	if (!found)
+		return;
+	(*found)->was_read = true;
+	(*found)->error = error_with(*found, object);
 }
 
 /* The messages are those of k8s.io/apiserver, pkg/storage/value/encrypt, and of Go's AES-GCM. */
@@ -130,31 +132,46 @@ bool api_cannot_decrypt(long status, const char *body)
 	return false;
 }
 
-/* A key may have the name of a retired one.  Then the object breaks every list of its resource. */
-static bool is_undecryptable(struct undelete *u, const struct item *item)
+bool unread_value_must_go(bool is_ours, long status, const char *body, bool is_last_try)
+{
+	if (status == 200)
+		return false;
+	if (!is_ours)
+		return api_cannot_decrypt(status, body);
+	return status == 500 || is_last_try;
+}
+
+/* A value that the API server cannot read breaks every list and watch of its resource. */
+static bool is_unreadable(struct undelete *u, struct item *item, bool is_last_try)
 {
 	const char *path = arena_printf(u->arena, "%s%s%s/%s/%s", item->api,
 					*item->id.namespace_ ? "/namespaces/" : "",
 					item->id.namespace_, item->id.resource, item->id.name);
 	scoped(http_answer) struct http_answer answer = { 0 };
+	const bool answered =
+		!kube_do(u->api, path, NULL, deadline_in(UNDELETE_ASK_MS), &answer, NO_ERR);
+	const long status = answered ? answer.status : 0;
 
-	return !kube_do(u->api, path, NULL, deadline_in(UNDELETE_ASK_MS), &answer, NO_ERR) &&
-	       api_cannot_decrypt(answer.status, buf_str(&answer.body));
+	item->was_read |= status == 200;
+	return unread_value_must_go(item->put_at && !item->was_read, status, buf_str(&answer.body),
+				    is_last_try);
 }
 
 /* Only an object that nobody could read beforehand can turn out to be harmful. */
-static int remove_if_harmful(struct undelete *u, struct item *item, struct err *err)
+static int remove_if_harmful(struct undelete *u, struct item *item, bool is_last_try,
+			     struct err *err)
 {
 	struct etcd_write removal = { item->before.key, .expected = written_at(item) };
 
-	if (!u->run || !removal.expected || !item_is_opaque(item) ||
-	    (!item->was_leaving && !is_undecryptable(u, item)))
+	if (!u->run || !removal.expected || !item_is_opaque(item))
+		return 0;
+	if (!item->was_leaving && !is_unreadable(u, item, is_last_try))
 		return 0;
 	if (etcd_write(u->etcd, &removal, 1, false, err))
 		return err_in(err, "removing %s again", item->before.key);
 	item->removed = removal.revision;
 	if (item->removed && !item->was_leaving)
-		item->error = "the API server cannot decrypt it, so it was removed again";
+		item->error = "the API server did not decrypt it, so it was removed again";
 	else if (item->removed)
 		item->error = arena_printf(
 			u->arena,
@@ -164,7 +181,7 @@ static int remove_if_harmful(struct undelete *u, struct item *item, struct err *
 	return 0;
 }
 
-static int check_group(struct undelete *u, struct group *group, struct err *err)
+static int check_group(struct undelete *u, struct group *group, bool is_last_try, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct item **items = group->list;
@@ -192,7 +209,7 @@ static int check_group(struct undelete *u, struct group *group, struct err *err)
 	for (size_t i = 0; i < group->count; i++) {
 		if (!listed)
 			items[i]->error = arena_strdup(u->arena, why.text);
-		if (items[i]->error && remove_if_harmful(u, items[i], err))
+		if (items[i]->error && remove_if_harmful(u, items[i], is_last_try, err))
 			return -1;
 	}
 	return 0;
@@ -211,7 +228,7 @@ static bool is_checked(const struct undelete *u, const struct item *item)
 }
 
 /* *hopeful: one is missing that may still come, as the objects of a CRD that is new. */
-static int check_all(struct undelete *u, bool *hopeful, struct err *err)
+static int check_all(struct undelete *u, bool is_last_try, bool *hopeful, struct err *err)
 {
 	scoped(items) struct items all = { .list = NULL };
 
@@ -224,7 +241,8 @@ static int check_all(struct undelete *u, bool *hopeful, struct err *err)
 		while (end < all.count && text_same(all.list[end]->api, one->api) &&
 		       text_same(all.list[end]->id.resource, one->id.resource))
 			end++;
-		if (check_group(u, &(struct group){ all.list + first, end - first }, err))
+		if (check_group(u, &(struct group){ all.list + first, end - first }, is_last_try,
+				err))
 			return -1;
 	}
 	for (size_t i = 0; i < all.count; i++)
@@ -237,9 +255,10 @@ int undelete_check(struct undelete *u, uint64_t patience_ms, struct err *err)
 	const uint64_t deadline = deadline_in(patience_ms);
 
 	for (bool hopeful;;) {
-		if (check_all(u, &hopeful, err))
+		const bool is_last_try = now_ms() >= deadline;
+		if (check_all(u, is_last_try, &hopeful, err))
 			return -1;
-		if (!hopeful || now_ms() >= deadline)
+		if (!hopeful || is_last_try)
 			return 0;
 		if (probe_pause(u->node, AGAIN_MS, err))
 			return -1;

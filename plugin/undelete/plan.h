@@ -163,6 +163,7 @@ struct item {
 	uint64_t put_at;     /* revision; 0: we have not written it */
 	const char *error;   /* why the API does not show it; NULL: it does */
 	bool was_leaving;    /* it is opaque, and the API shows that its deletion had begun */
+	bool was_read;       /* the API has shown it */
 	bool removed;        /* we have removed it again */
 };
 

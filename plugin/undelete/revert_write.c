@@ -135,12 +135,12 @@ static int overwrite(const struct revert_io *io, const struct reversion *r, stru
 		return check_still_ours(io, r, result, revision, err);
 	if (result)
 		err_set(err, ERR_UNSAFE, "it was being deleted at that point");
-	else if (err->cause != CAUSE_UNREADABLE)
-		return err_in(err, "it was written, but not checked");
+	const char *reason = result || err->cause == CAUSE_UNREADABLE ? "is of no use either"
+								      : "could not be read back";
 	if (swap(io, r, &r->now.record, &revision, &why))
-		return err_in(err, "the old version is of no use, and stays in etcd (%.200s)",
+		return err_in(err, "the old version %s, and stays in etcd (%.200s)", reason,
 			      why.text);
-	return err_in(err, "it is unchanged, for the old version is of no use either");
+	return err_in(err, "it is unchanged, for the old version %s", reason);
 }
 
 int revert_write(const struct revert_io *io, struct reversion *r, struct err *err)

@@ -235,6 +235,14 @@ int pause_wait_leader(struct undelete *u, const struct pause *pause, struct err 
 bool api_cannot_decrypt(long status, const char *body);
 
 /*
+ * Whether an encrypted value is taken out of etcd again, by the API server's answer to a GET;
+ * status 0: there was none.  is_ours: this command has put it, and nobody has read it back.  Such a
+ * value goes whatever the error is, though a resource that is not served yet has until the last
+ * try.  Any other value may have been in use for long, and goes only on proof.
+ */
+bool unread_value_must_go(bool is_ours, long status, const char *body, bool is_last_try);
+
+/*
  * After undelete_classify(); leaves out what is too large for etcd.  -1: UNSAFE (the database would
  * pass its quota), ETCD (etcd would refuse all writes).
  */

@@ -294,6 +294,11 @@ static void an_old_version_that_cannot_be_read_does_not_stay(void)
 	CHECK(holds_content(NEW));
 	CHECK_INT(write_with(REVERT_OVERWRITE, "damaged", "retired", sound, &err), -1);
 	CHECK(holds_content("damaged"));
+
+	/* The second request reads it back, and its error is none that we know. */
+	const struct fake refusing = { .fault_at = 2, .fault = REFUSED };
+	CHECK_INT(write_with(REVERT_OVERWRITE, "damaged", "retired", refusing, &err), -1);
+	CHECK(holds_content("damaged"));
 }
 
 static void a_result_that_differs_is_an_alarm(void)

@@ -339,6 +339,32 @@ static void http_500_does_not_prove_a_wrong_key(void)
 				  "StorageError: corrupt object: conversion webhook for x failed"));
 }
 
+static void what_was_put_goes_unless_it_was_read_back(void)
+{
+	static const char kms[] = "failed to decrypt DEK, error: no such key";
+	static const struct {
+		bool is_ours;
+		long status;
+		const char *body;
+		bool is_last_try, goes;
+	} cases[] = {
+		{ true, 200, "{}", true, false },
+		{ true, 500, kms, false, true },
+		{ true, 404, "", false, false },
+		{ true, 404, "", true, true },
+		{ true, 0, "", false, false },
+		{ true, 0, "", true, true },
+		{ false, 500, kms, true, false },
+		{ false, 0, "", true, false },
+		{ false, 500, "invalid padding on input", false, true },
+	};
+
+	for (size_t i = 0; i < LENGTH(cases); i++)
+		CHECK_INT(unread_value_must_go(cases[i].is_ours, cases[i].status, cases[i].body,
+					       cases[i].is_last_try),
+			  cases[i].goes);
+}
+
 static void a_json_object_loses_only_the_marks_of_its_deletion(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
@@ -357,5 +383,5 @@ static void a_json_object_loses_only_the_marks_of_its_deletion(void)
 }
 
 TESTS(TEST(plans), TEST(an_incident_is_a_burst), TEST(an_incident_is_named_by_its_big_things),
-      TEST(http_500_does_not_prove_a_wrong_key),
+      TEST(http_500_does_not_prove_a_wrong_key), TEST(what_was_put_goes_unless_it_was_read_back),
       TEST(a_json_object_loses_only_the_marks_of_its_deletion))

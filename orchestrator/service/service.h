@@ -13,7 +13,8 @@
 #include "kube/static_pod.h"
 #include "service/probe.h"
 
-#define RUNS "/etc/kubernetes/etcd-backup" /* a directory for each run */
+#define RUNS_PARENT "/etc/kubernetes"
+#define RUNS RUNS_PARENT "/etcd-backup" /* a directory for each run */
 #define LOCK_FILE RUNS "/lock"
 
 /* The API server, then the controllers, which stop before it and start after it; ends with NULL. */

@@ -9,10 +9,12 @@
 #include "etcd/etcd_metrics.h"
 #include "etcd/etcd_records.h"
 #include "plugin/cli/options.h"
+#include "service/probe.h"
 
 enum {
 	REQUEST_MS = 60 * 1000,
 	DEFRAG_MS = 30 * 60 * 1000,
+	WAL_FILE_BYTES = 64 * 1000 * 1000,
 };
 
 struct defrag {
@@ -140,16 +142,53 @@ static int transfer_leadership(struct node *node, void *arg, struct err *err)
 	return client ? etcd_move_leader(client, next->member_id, deadline, err) : -1;
 }
 
+/*
+ * etcd copies the live data into a new file before it gives up the old one, and it ends if it then
+ * has no room for the next file of its WAL.
+ */
+static int check_disk(struct node *node, const struct member *member, uint64_t in_use,
+		      struct err *err)
+{
+	uint64_t available;
+
+	if (!probe_space(node, member->data_dir, in_use + WAL_FILE_BYTES, deadline_in(REQUEST_MS),
+			 &available, err))
+		return 0;
+	return err_in(err, "for a copy of the live data");
+}
+
+static int check_planned_disk(struct node *node, void *arg, struct err *err)
+{
+	const struct defrag *defrag = arg;
+	const size_t i = node->index;
+
+	return check_disk(node, &defrag->found->cluster.members[i], defrag->now[i].db_in_use, err);
+}
+
+static int check_planned_disks(struct defrag *defrag, struct err *err)
+{
+	bool only[CLUSTER_MEMBERS_MAX] = { false };
+
+	for (size_t i = 0; i < defrag->found->cluster.count; i++)
+		only[i] = needs_defrag(defrag, i);
+	return fleet_run(defrag->found->fleet, check_planned_disk, defrag, only, err);
+}
+
 static int defragment(struct node *node, void *arg, struct err *err)
 {
 	const struct defrag *defrag = arg;
 	const uint64_t timeout_ms = defrag->opts->timeout_ms ? defrag->opts->timeout_ms : DEFRAG_MS;
-	scoped(etcd_client) struct etcd_client *client = etcd_client_new(
-		node, &defrag->found->cluster.members[node->index], deadline_in(REQUEST_MS), err);
+	const struct member *member = &defrag->found->cluster.members[node->index];
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(node, member, deadline_in(REQUEST_MS), err);
+	struct etcd_status status;
 
 	/* Each member compacts at its own pace, so each is asked, and waited for. */
 	if (!client || (defrag->compact_to && !defrag->now[node->index].learner &&
 			etcd_compact(client, defrag->compact_to, deadline_in(timeout_ms), err)))
+		return -1;
+	if (etcd_status(client, deadline_in(REQUEST_MS), &status, err) ||
+	    check_disk(node, member, status.db_in_use, err))
 		return -1;
 	if (!etcd_defragment(client, deadline_in(timeout_ms), err))
 		return 0;
@@ -306,7 +345,8 @@ static int plan_defrag(struct operation_ctx *c, struct err *err)
 	c->is_needless = true;
 	for (size_t i = 0; i < c->view->cluster.count; i++)
 		c->is_needless &= !needs_defrag(defrag, i);
-	return 0;
+	/* How much a compaction leaves is known only afterwards. */
+	return defrag->compact_to ? 0 : check_planned_disks(defrag, err);
 }
 
 static void show_defrag(struct operation_ctx *c)

@@ -54,6 +54,7 @@ small_tree() {
 	cp -r "$ROOT"/e2e/{run-tests,lib} e2e/
 	cp -r "$ROOT/kind" .
 	export BUILD=$WORK/build PLUGIN
+	PATH=${PATH//"$BATS_LIBEXEC:"/} # the bats there needs what only the one in bin sets up
 }
 
 # add_test NAME BODY [FIRST-LINE]: each run of it adds its name to $WORK/ran.

@@ -1,5 +1,6 @@
 #include "service/host_layers.h"
 
+#include "node/quote.h"
 #include "node/scripts.h"
 #include "service/service.h"
 
@@ -141,15 +142,47 @@ void host_layers_parse(const char *text, uint64_t now, struct arena *arena, stru
 	}
 }
 
-int host_layers_read(struct node *node, const char *data_dir, struct arena *arena,
+int host_layers_check_mounts(struct node *node, const struct member *member, struct arena *arena,
+			     uint64_t deadline, struct fault *out, struct err *err)
+{
+	scoped(buf) struct buf text = BUF_INIT(NODE_OUTPUT_MAX);
+
+	*out = (struct fault){ .problem = NULL };
+	if (node_run(node, argv(SH(unmounted), member->data_dir, member->wal_dir), deadline, &text,
+		     err))
+		return -1;
+	buf_trim(&text);
+	if (!text.len)
+		return 0;
+	const char *point = arena_printf(arena, "%.*s", QUOTATION_MAX, buf_str(&text));
+	scoped(buf) struct buf word = BUF_INIT(8 * QUOTATION_MAX);
+	quote_word(point, &word);
+	out->problem = arena_printf(arena, "the disk of %s is not mounted", point);
+	out->evidence = "/etc/fstab or a mount unit has it, and etcd's data belongs on it";
+	out->advice = arena_printf(arena,
+				   "the data may be intact there.  If the disk is gone for good, "
+				   "remove its entry.  Otherwise, on that node: systemctl start "
+				   "%s && pkill -x 'etcd|kube-apiserver'",
+				   buf_str(&word));
+	return 0;
+}
+
+int host_layers_read(struct node *node, const struct member *member, struct arena *arena,
 		     uint64_t deadline, struct host_layers *out, struct err *err)
 {
 	scoped(buf) struct buf text = BUF_INIT(NODE_OUTPUT_MAX);
+	const char *data_dir = member && member->data_dir ? member->data_dir : "";
 	const uint64_t now = now_unix();
+	struct fault unmounted;
 
-	if (node_run(node, argv(SH(host_layers), node->name, data_dir ? data_dir : ""), deadline,
-		     &text, err))
+	if (node_run(node, argv(SH(host_layers), node->name, data_dir), deadline, &text, err))
 		return -1;
 	host_layers_parse(buf_str(&text), now, arena, out);
+	if (!*data_dir)
+		return 0;
+	if (host_layers_check_mounts(node, member, arena, deadline, &unmounted, err))
+		return -1;
+	if (unmounted.problem) /* any other fault of that directory is one of the wrong disk */
+		out->faults[LAYER_DISK] = unmounted;
 	return 0;
 }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "base/mem.h"
+#include "etcd/cluster.h"
 #include "node/node.h"
 
 enum host_layer {
@@ -39,12 +40,20 @@ struct host_layers {
 };
 
 /*
- * Fills *out with one command; its strings are in the arena.  `data_dir` is etcd's, or NULL.
- * -1: as node_run.
+ * Fills *out; its strings are in the arena.  `member` is the host's, or NULL.  -1: as node_run.
  */
-int host_layers_read(struct node *node, const char *data_dir, struct arena *arena,
+int host_layers_read(struct node *node, const struct member *member, struct arena *arena,
 		     uint64_t deadline, struct host_layers *out, struct err *err);
 
-/* The same from what scripts/host_layers.sh has printed at `now`, in seconds since 1970. */
+/*
+ * Fills *out if fstab or an enabled mount unit puts a file system at or above the member's data or
+ * WAL directory, and nothing is mounted there; else its texts are NULL.  Such a directory looks
+ * empty, and what is written to it is hidden by the next mount.  The strings are in the arena.
+ * -1: as node_run.
+ */
+int host_layers_check_mounts(struct node *node, const struct member *member, struct arena *arena,
+			     uint64_t deadline, struct fault *out, struct err *err);
+
+/* The same as host_layers_read(), from what scripts/host_layers.sh has printed at `now`, in seconds since 1970. */
 void host_layers_parse(const char *text, uint64_t now, struct arena *arena,
 		       struct host_layers *out);

@@ -257,7 +257,7 @@ static bool find_moved_data(struct rules *r)
 
 	if (r->facts->count != 1 || !is_in(h, STATE(EMPTIED) | STATE(UNKNOWN)) || h->data.is_unit ||
 	    !path || (h->member == MEMBER_UNKNOWN && h->files.source) || !text_ends(path, below) ||
-	    !is_newer_than_store(r, &h->data.aside))
+	    !is_newer_than_store(r, &h->data.aside) || failed_layer(h) == LAYER_DISK)
 		return false;
 	const char *directory = arena_strndup(r->arena, path, strlen(path) - strlen(below));
 	struct finding *f =

@@ -116,8 +116,8 @@ static void read_layers(struct node *node, struct arena *arena, struct node_stat
 	struct service controller = service_controllers(node);
 	struct service_end end;
 
-	host_layers_read(node, member ? member->data_dir : NULL, arena, deadline_in(CHECKS_MS),
-			 &out->layers, &out->layers_err);
+	host_layers_read(node, member, arena, deadline_in(CHECKS_MS), &out->layers,
+			 &out->layers_err);
 	for (size_t i = 0; i < CONTROLLERS && !out->api_err.code; i++) {
 		controller.programs = argv(api_pods[i + 1]);
 		if (out->layers.controllers[i].has_manifest && !out->layers.controllers[i].runs &&

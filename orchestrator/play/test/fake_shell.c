@@ -403,17 +403,12 @@ struct known {
 };
 
 static const struct known scripts[] = {
-	{ script_exist, do_exist },
-	{ script_sha256, do_sha256 },
-	{ script_wal_head, do_wal_head },
-	{ script_addresses, do_nothing },
-	{ script_can_hang_up, do_nothing },
-	{ script_hang_up, do_nothing },
-	{ script_pod_log, do_nothing },
-	{ script_unit_log, do_nothing },
-	{ script_list_tools, do_list_tools },
-	{ script_missing_programs, do_nothing },
-	{ script_other_manifests, do_mentions },
+	{ script_exist, do_exist },           { script_sha256, do_sha256 },
+	{ script_wal_head, do_wal_head },     { script_addresses, do_nothing },
+	{ script_can_hang_up, do_nothing },   { script_hang_up, do_nothing },
+	{ script_pod_log, do_nothing },       { script_unit_log, do_nothing },
+	{ script_list_tools, do_list_tools }, { script_missing_programs, do_nothing },
+	{ script_unmounted, do_nothing },     { script_other_manifests, do_mentions },
 	{ script_read_texts, do_texts },
 };
 

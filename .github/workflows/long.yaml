@@ -1,5 +1,4 @@
-# Everything that is too slow for each push.  `make test-all` is split into `make test`, four parts
-# of the long tests, and `make test-release`.
+# Everything that is too slow for each push.  `make test-all` is split into four parts.
 name: long
 
 on:
@@ -11,20 +10,16 @@ permissions:
   contents: read
 
 jobs:
-  test:
-    uses: ./.github/workflows/test.yaml
-
   long:
     name: make ${{ matrix.make }}
     strategy:
       fail-fast: false
       matrix:
         make:
-          - test LONG=only PART=1/4
-          - test LONG=only PART=2/4
-          - test LONG=only PART=3/4
-          - test LONG=only PART=4/4
-          - test-release
+          - test-all PART=1/4
+          - test-all PART=2/4
+          - test-all PART=3/4
+          - test-all PART=4/4
           - robustness
           - chaos SEED=${{ github.run_number }} ROUNDS=1-25
           - chaos SEED=${{ github.run_number }} ROUNDS=26-50

@@ -37,7 +37,7 @@ jobs:
           key: test-${{ github.sha }}
           restore-keys: test-
       - run: make check-workflows
-      - run: make test
+      - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v6
         with:

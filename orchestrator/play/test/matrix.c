@@ -51,7 +51,7 @@ static size_t refuser_of(const struct stage *stage)
 	return node;
 }
 
-/* The first and the last node get faults.  `make test-all` sets LONG and hits them all. */
+/* The first and the last node get faults.  With LONG in the environment, all do. */
 static bool has_faults(const struct stage *stage, size_t node)
 {
 	return getenv("LONG") || node == 0 || node == stage->matrix->nodes - 1;

@@ -51,6 +51,7 @@ assert_unmounted_disk_is_seen() {
 	run -1 --separate-stderr on_node recover --from "$WORK/s.db" --dry-run=client -o json
 	assert_json ".findings | map(.problem) == [\"on cp-1, the disk of $1 is not mounted\"]"
 	assert_json ".findings[0] | .remedy == null and (.advice | contains(\"start $1 \"))"
+	assert_json '.findings[0].advice | test("hides .* first save a snapshot")'
 }
 
 restorable_node() {

@@ -159,11 +159,18 @@ int host_layers_check_mounts(struct node *node, const struct member *member, str
 	quote_word(point, &word);
 	out->problem = arena_printf(arena, "the disk of %s is not mounted", point);
 	out->evidence = "/etc/fstab or a mount unit has it, and etcd's data belongs on it";
+	/* systemd takes SIGTERM for a clean end, after which it may not start etcd again. */
+	const char *restart =
+		member->unit
+			? arena_printf(arena, "systemctl restart %s && pkill -x kube-apiserver",
+				       member->unit)
+			: "pkill -x 'etcd|kube-apiserver'";
 	out->advice = arena_printf(arena,
-				   "the data may be intact there.  If the disk is gone for good, "
-				   "remove its entry.  Otherwise, on that node: systemctl start "
-				   "%s && pkill -x 'etcd|kube-apiserver'",
-				   buf_str(&word));
+				   "if the disk is gone for good, remove its entry.  Otherwise the "
+				   "data may be intact on it.  Mounting it hides what etcd has "
+				   "written without it, so if the cluster has served since, first "
+				   "save a snapshot.  Then, on that node: systemctl start %s && %s",
+				   buf_str(&word), restart);
 	return 0;
 }
 

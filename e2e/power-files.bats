@@ -100,3 +100,13 @@ at_each_instant() {
 	undo
 	assert_equal "$(<keys/key)" newer
 }
+
+@test "a kept copy without a hash is put back only by the user" {
+	replace_key
+	rm -r run/hashes
+	run -3 undo
+	assert_equal "$(<keys/key)" new
+	cp "run/replaced$WORK/keys/key" keys/key
+	undo
+	assert_equal "$(<keys/key)" old
+}

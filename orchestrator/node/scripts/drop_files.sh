@@ -15,6 +15,12 @@ hash_of() {
 is_there() { [ -f "$1" ] || [ -L "$1" ]; }
 is_old() { is_there "$1" && [ "$(hash_of "$1")" = "$(cat "$run/hashes$path" 2>/dev/null)" ]; }
 
+# Without a hash, only the user can say that the copy is sound.
+was_copied_by_hand() {
+	[ ! -e "$run/hashes$path" ] && is_there "$path" &&
+		[ "$(hash_of "$path")" = "$(hash_of "$run/replaced$path")" ]
+}
+
 put_back() {
 	new=${path%/*}/.${path##*/}.new
 	rm -f "$new"
@@ -31,8 +37,8 @@ while read -r path; do
 		rm -f "$path"
 	elif is_old "$run/replaced$path"; then
 		put_back
-	elif ! is_old "$path"; then
-		echo "$path was not put back: its copy in $run/replaced is damaged or missing" >&2
+	elif ! is_old "$path" && ! was_copied_by_hand; then
+		echo "$path was not put back: its copy in $run/replaced is missing, or fits no recorded hash" >&2
 		status=3
 	fi
 	[ ! -d "${path%/*}/" ] || sync "${path%/*}/"

@@ -7,7 +7,7 @@ load lib/cluster
 load lib/failures
 load lib/on-node
 
-export KIND_CLUSTER=one CONTROL_PLANES=1
+export KIND_CLUSTER=second CONTROL_PLANES=1
 
 setup_file() {
 	need_cluster

@@ -112,7 +112,7 @@ stop_own_dockerd() {
   local pid
   if pid=$(own_daemon_pid); then
     say "stopping our docker daemon, process $pid"
-    DOCKER_HOST=$OWN_SOCKET docker network rm kind >/dev/null 2>&1 || true
+    DOCKER_HOST=$OWN_SOCKET docker network rm kind kind-second >/dev/null 2>&1 || true
     kill "$pid"
     wait_for 60 test ! -d "/proc/$pid" || die "process $pid did not exit"
   fi

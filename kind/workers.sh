@@ -30,7 +30,8 @@ CONFIG
 
 add_worker() {
   say "adding the worker $1"
-  start_machine "$1" --label io.x-k8s.kind.role=worker --network kind --volume "$(storage_of "$CLUSTER"):/var/storage"
+  start_machine "$1" --label io.x-k8s.kind.role=worker --network "${KIND_EXPERIMENTAL_DOCKER_NETWORK:-kind}" \
+    --volume "$(storage_of "$CLUSTER"):/var/storage"
   wait_for_machine "$1"
   [[ -n $PULLED_IMAGE ]] || import_images "$1" "$DNS_IMAGE" >/dev/null
   logged "join-$1" join_worker "$1"

@@ -10,6 +10,8 @@ load lib/kind
 # need_cluster: for setup_file.  A working cluster, without the traces of earlier runs, and
 # without workers: lib/applications adds those.
 need_cluster() {
+	# On one network, a cluster could take the address of another's node while that reboots.
+	[[ ${KIND_CLUSTER:-} != second ]] || export KIND_EXPERIMENTAL_DOCKER_NETWORK=kind-second
 	WORKERS=0 kind_up
 	forget_runs
 	cluster_settles

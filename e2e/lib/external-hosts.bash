@@ -7,6 +7,7 @@ move_etcd() {
 	defer kind/down
 	defer remove_etcd_hosts
 	etcd_to_hosts "$1"
+	cluster_works
 	put_configmap hosts saved
 	plugin save "$SHARED/prod.db"
 }

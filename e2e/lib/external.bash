@@ -73,12 +73,15 @@ etcd_to_pods() {
 # --- hosts of their own.  There is no way back: the cluster is deleted afterwards.
 
 ETCD_HOSTS=(etcd-{1,2,3})
-host_address() { docker inspect -f '{{.NetworkSettings.Networks.kind.IPAddress}}' "$1"; }
+host_address() {
+	docker inspect -f '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "$1"
+}
 remove_etcd_hosts() { docker rm -fv "${ETCD_HOSTS[@]}" >/dev/null 2>&1; }
 
 # start_host NAME: a machine like the nodes, whose host key the plugin knows.
 start_host() {
-	docker run -dt --name "$1" --hostname "$1" --network kind --privileged --cgroupns private \
+	docker run -dt --name "$1" --hostname "$1" --privileged --cgroupns private \
+		--network "${KIND_EXPERIMENTAL_DOCKER_NETWORK:-kind}" \
 		--tmpfs /tmp --tmpfs /run --volume /var \
 		"$(docker inspect -f '{{.Config.Image}}' "$FIRST_NODE")" >/dev/null
 	wait_for 60 "sshd on $1" on "$1" 'systemctl is-active ssh'

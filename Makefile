@@ -75,7 +75,7 @@ FAST_LD := $(shell command -v ld.gold >/dev/null && echo -fuse-ld=gold)
 SAN_asan := -g1 -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer -Og
 SAN_tsan := -g1 -fsanitize=thread -fno-omit-frame-pointer -O0
 
-.PHONY: all install uninstall image packages coverage deps deps-test deps-check deps-ccache deps-named \
+.PHONY: all install uninstall image packages coverage deps deps-test deps-check deps-unit deps-named \
         print-check-packages check check-format check-layers check-c check-cppcheck check-shell check-workflows \
         publish test test-unit test-medium test-all test-release test-archive \
         robustness chaos fuzz release demo reference recording drill bench clean format
@@ -332,21 +332,22 @@ build     = kind/program $(subst -, ,$(notdir $(1)))
 
 export BUILD CACHE FUZZ_SECONDS
 
-# Without ccache, every clone would compile everything again.  The tests also run without it.
-deps-ccache: deps
-	@[ -n "$(CCACHE)" ] || $(MAKE) -s deps-named PACKAGES=ccache || true
+# Without ccache, every clone would compile everything again.  A few unit tests run the other programs.  Whoever may
+# not install them can still run the rest.
+deps-unit: deps
+	@$(MAKE) -s --no-print-directory deps-named PACKAGES="ccache openssl openssh-client procps zstd" || true
 
-test: deps-ccache
+test: deps-unit
 	@[ -n "$$T" ] || printf '%s\n' \
 		"This runs the unit tests and fault matrices, tests with real etcd, sshd and S3, and a journey on kind." \
 		"It names the Debian packages that it installs, and keeps what is slow to build in $(CACHE)." \
 		"On two cores it takes about @COLD@ minutes the first time, and @WARM@ after that."
 	@e2e/run-tests $${T:+"$$T"}
 
-test-medium: deps-ccache
+test-medium: deps-unit
 	@e2e/run-tests --sizes medium
 
-test-all: deps-ccache
+test-all: deps-unit
 	@[ -n "$$T" ] || echo "This runs all tests, in about @ALL@ minutes on two cores.  You can stop it, and continue later."
 	@e2e/run-tests --sizes short,medium,long --continue --part $(or $(PART),1/1) $${T:+"$$T"}
 
@@ -372,7 +373,7 @@ chaos: deps-test all
 		$(if $(FAILURES),--failures $(FAILURES)) $(if $(TWIST),--twist $(TWIST)) \
 		$(if $(KEEP),--keep $(KEEP)) $(ROUNDS)
 
-test-unit: deps-ccache
+test-unit: deps-unit
 	@e2e/run-tests $$(e2e/run-tests --list | grep ^test_)
 
 # the code that changes nodes: the playbook runner, journal, steps, and manifest and member parsing

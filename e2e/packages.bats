@@ -1,5 +1,5 @@
 # What people install: the manifest with the real krew, and the Debian package with dpkg.
-# needs: docker
+# needs: docker git systemd
 
 load lib/test
 

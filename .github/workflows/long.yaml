@@ -31,6 +31,7 @@ jobs:
       image: golang:1.26-bookworm
       options: --privileged --cgroupns=host --init
     env:
+      KUBERNETES_VERSION: latest
       GIT_CONFIG_COUNT: 1
       GIT_CONFIG_KEY_0: safe.directory
       GIT_CONFIG_VALUE_0: "*"

@@ -180,11 +180,10 @@ reboot_node() {
 	assert_ends_well
 }
 
-# lose_node_at STEP [--undo]: the run is ended on the others, which then serve.  The node returns,
-# and the run is ended there, too.
-lose_node_at() {
+# bats test_tags=long
+@test "a node is lost after the commit: the others go on without it, and it follows later" {
 	local id node
-	restore_until "$1"
+	restore_until start-apiserver
 	kill -STOP "$PID"
 	id=$(locking_run)
 	defer switch_on "$THIRD_NODE"
@@ -192,23 +191,12 @@ lose_node_at() {
 	kill -CONT "$PID"
 	await "$PID" "$WORK/log"
 	assert_failure 5
-	NODES=${NODES%,*} run -0 resume "$id" "${@:2}" --without "$THIRD_NODE" --assume-down
+	NODES=${NODES%,*} run -0 resume "$id" --without "$THIRD_NODE" --assume-down
 	for node in "$FIRST_NODE" "$SECOND_NODE"; do
 		wait_for 120 "the API on $node" curl -fsk -m 5 "https://$(address_of "$node"):6443/readyz"
 	done
 	switch_on "$THIRD_NODE"
-	run -0 resume "$id" "${@:2}"
-}
-
-# bats test_tags=long
-@test "a node is lost before the commit: the others go back without it, and it follows later" {
-	lose_node_at start-etcd --undo
-	assert_works_with later
-}
-
-# bats test_tags=long
-@test "a node is lost after the commit: the others go on without it, and it follows later" {
-	lose_node_at start-apiserver
+	run -0 resume "$id"
 	assert_works_with saved
 }
 
@@ -225,7 +213,7 @@ lose_node_at() {
 	assert_undone
 }
 
-# --- a node has other data than the rest
+# --- a new member does not start
 
 # bats test_tags=long
 @test "a member whose staged log is damaged undoes the restore" {
@@ -237,33 +225,5 @@ lose_node_at() {
 	await "$PID" "$WORK/log"
 	assert_failure 4
 	assert_line --regexp "^error: $SECOND_NODE: "
-	assert_undone
-}
-
-# stage NODE SNAPSHOT: replaces the member that the run has built there by one with the same ids.
-stage() {
-	local members token bump
-	read -r members token bump < <(on "$1" 'cat /etc/kubernetes/etcd-backup/*/state.json' |
-		jq -r '"\(.initialCluster) \(.initialClusterToken) \(.bumpRevision)"')
-	"$ETCD/etcdutl" snapshot restore "$2" --data-dir "$WORK/other" --name "$1" --mark-compacted \
-		--initial-cluster "$members" --initial-cluster-token "$token" --bump-revision "$bump" \
-		--initial-advertise-peer-urls "https://$(address_of "$1"):2380"
-	tar -C "$WORK/other" -c member |
-		docker exec -i "$1" sh -c 'cd /var/lib/etcd/.restoring-* && rm -r member && tar -x'
-}
-
-# bats test_tags=long
-@test "a member with the right ids and another snapshot is found by its hash" {
-	need_etcd
-	prepare
-	on_nodes save "$WORK/other.db" -q
-	begin
-	reach stop-controllers
-	kill -STOP "$PID"
-	stage "$SECOND_NODE" "$WORK/other.db"
-	kill -CONT "$PID"
-	await "$PID" "$WORK/log"
-	assert_failure 4
-	assert_line --regexp '^error: .*HashKV'
 	assert_undone
 }

@@ -46,7 +46,7 @@ write_profile() {
 
 	until_question rebuild latest --from "$WORK/store" --identity "$WORK/key" --nodes "$NODES"
 	on rb-b "mkdir -p /etc/kubernetes/etcd-backup/$OTHER_RUN"
-	answer kubernetes
+	answer "$CLUSTER"
 	assert_outdated "run $OTHER_RUN"
 	on rb-b 'rm -r /etc/kubernetes/etcd-backup'
 	rm -r "$XDG_STATE_HOME"

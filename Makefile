@@ -341,14 +341,14 @@ test: deps-unit
 	@[ -n "$$T" ] || printf '%s\n' \
 		"This runs the unit tests and fault matrices, tests with real etcd, sshd and S3, and a journey on kind." \
 		"It names the Debian packages that it installs, and keeps what is slow to build in $(CACHE)." \
-		"On two cores it takes about @COLD@ minutes the first time, and @WARM@ after that."
+		"On two cores it takes about 15 minutes the first time, and 9 after that."
 	@e2e/run-tests $${T:+"$$T"}
 
 test-medium: deps-unit
 	@e2e/run-tests --sizes medium
 
 test-all: deps-unit
-	@[ -n "$$T" ] || echo "This runs all tests, in about @ALL@ minutes on two cores.  You can stop it, and continue later."
+	@[ -n "$$T" ] || echo "This takes over three hours on two cores.  You can stop it, and continue later."
 	@e2e/run-tests --sizes short,medium,long --continue --part $(or $(PART),1/1) $${T:+"$$T"}
 
 # krew/release always builds this machine's program.  `make packages test-release` builds all, once, and tests that one.

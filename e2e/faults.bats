@@ -70,12 +70,10 @@ assert_undone() {
 	assert_output ''
 }
 
-# assert_ends_well [COMMAND...]: the restore finishes, or undoes itself, or resume finishes it.
-# The command runs as soon as the restore has ended.
+# assert_ends_well: the restore finishes, or undoes itself, or resume finishes it.
 assert_ends_well() {
 	await "$PID" "$WORK/log"
 	echo "$output"
-	"$@"
 	case $status in
 	0) assert_restored ;;
 	4) assert_undone ;;

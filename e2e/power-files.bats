@@ -46,6 +46,8 @@ script() { PATH=$SHARED/bin:$PATH dash -c "$(<"$SHARED/$1")" sh "$WORK/run" "${@
 replace_key() { script put_file "$WORK/keys/key" file 0600 0:0 <<<new; }
 undo() { script drop_files; }
 
+names() { find keys -type f -printf %P; }
+
 reboot_disks() {
 	disk_reboot run.img run
 	disk_reboot keys.img keys
@@ -68,7 +70,7 @@ at_each_instant() {
 			assert_regex "$(<keys/key)" '^(old|new)$'
 			((!has_ended)) || assert_equal "$(<keys/key)" "$3"
 			undo
-			assert_equal "$(<keys/key) $(ls -A keys | xargs)" 'old key lost+found'
+			assert_equal "$(<keys/key) $(names)" 'old key'
 		done
 		assert [ $at -gt 3 ]
 	done
@@ -91,7 +93,7 @@ at_each_instant() {
 		$harm "run/replaced$WORK/keys/key"
 		run -3 undo
 		assert_output --partial "$WORK/keys/key was not put back"
-		assert_equal "$(<keys/key) $(ls -A keys | xargs)" 'new key lost+found'
+		assert_equal "$(<keys/key) $(names)" 'new key'
 	done
 	echo old >keys/key
 	undo

@@ -13,13 +13,12 @@ disk_mount() { mkdir -p "$2" && mount -o loop,noauto_da_alloc,commit=600 "$1" "$
 # The request FS_IOC_SHUTDOWN of Linux, and its flags.  With `journal`, names and sizes reach the
 # disk, but no data, as when another program has just synced.  With `nothing`, not even those do.
 # shellcheck disable=SC2016 # it is Perl
-CUT_POWER='($reaches, @disks) = @ARGV;
+export CUT_POWER='($reaches, @disks) = @ARGV;
 	for (@disks) {
 		die "$_ is on no loop device\n" if ((stat)[0] >> 8 & 0xfff) != 7;
 		open(DISK, "<", $_) && ioctl(DISK, 0x8004587D, $f = pack("I", $reaches eq "journal" ? 1 : 2))
 			or die "$_: $!\n";
 	}'
-export CUT_POWER
 
 # cut_power journal|nothing DIRECTORY...: every later access to those disks fails.
 cut_power() { perl -e "$CUT_POWER" "$@"; }

@@ -54,6 +54,6 @@ int host_layers_read(struct node *node, const struct member *member, struct aren
 int host_layers_check_mounts(struct node *node, const struct member *member, struct arena *arena,
 			     uint64_t deadline, struct fault *out, struct err *err);
 
-/* The same as host_layers_read(), from what scripts/host_layers.sh has printed at `now`, in seconds since 1970. */
+/* Fills *out from what scripts/host_layers.sh has printed at `now`, in seconds since 1970. */
 void host_layers_parse(const char *text, uint64_t now, struct arena *arena,
 		       struct host_layers *out);

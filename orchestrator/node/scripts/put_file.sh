@@ -21,7 +21,7 @@ persist() {
 	at=$1
 	set --
 	while [ "${at%/*}" != "$at" ]; do
-		[ -L "$at" ] && [ ! -d "$at" ] || set -- "$@" "$at"
+		if [ ! -L "$at" ] || [ -d "$at" ]; then set -- "$@" "$at"; fi
 		at=${at%/*}
 	done
 	sync "$@" /

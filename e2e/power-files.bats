@@ -80,7 +80,7 @@ at_each_instant() {
 	at_each_instant true replace_key new
 }
 
-@test "whenever the power fails while a key is put back, it is whole, and the undo can be repeated" {
+@test "whenever the power fails while a key is put back, it is whole, and the undo can go on" {
 	at_each_instant replace_key undo old
 }
 

@@ -16,8 +16,8 @@ disk_mount() { mkdir -p "$2" && mount -o loop,noauto_da_alloc,commit=600 "$1" "$
 export CUT_POWER='($reaches, @disks) = @ARGV;
 	for (@disks) {
 		die "$_ is on no loop device\n" if ((stat)[0] >> 8 & 0xfff) != 7;
-		open(DISK, "<", $_) && ioctl(DISK, 0x8004587D, $f = pack("I", $reaches eq "journal" ? 1 : 2))
-			or die "$_: $!\n";
+		$flags = pack("I", $reaches eq "journal" ? 1 : 2);
+		open(DISK, "<", $_) && ioctl(DISK, 0x8004587D, $flags) or die "$_: $!\n";
 	}'
 
 # cut_power journal|nothing DIRECTORY...: every later access to those disks fails.

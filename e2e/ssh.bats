@@ -1,6 +1,5 @@
 # The node layer against real sshds: host keys, the agent, sudo, jump hosts, a full disk, deadlines,
 # tunnels.  The cases are in programs/sshd/test_ssh.c.
-# bats file_tags=short
 
 load lib/test
 load servers/sshd

@@ -113,6 +113,9 @@ add_test() {
 	assert_line '1 passed, 0 failed, 1 skipped'
 	REQUIRE_ALL=yes run -1 "${restricted[@]}"
 	assert_line '1 passed, 1 failed, 0 skipped'
+	run -1 "${restricted[@]}" server
+	assert_line --index 0 --regexp '^left out: server'
+	assert_line --index 1 --partial 'no test could run'
 }
 
 @test "a unit test that checks nothing has failed" {

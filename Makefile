@@ -144,7 +144,7 @@ $(patsubst %.c,$(BUILD)/$(1)/test/%,$(filter-out $(PLAY_TESTS),$(TEST_SRC) $(E2E
 # Playbooks run on fake nodes: fake_etcd.c stands in for etcd_api.c and kube_client.c, fake_clock.c for time,
 # fake_journal.c for the journal's disk.
 # muldefs: if a function is defined twice, the fake wins.
-$(patsubst %.c,$(BUILD)/$(1)/test/%,$(PLAY_TESTS)): $(BUILD)/$(1)/test/%: \
+$(patsubst %.c,$(BUILD)/$(1)/test/%,$(PLAY_TESTS) e2e/programs/power/steps.c): $(BUILD)/$(1)/test/%: \
 		$(BUILD)/$(1)/%.o $(FAKES:%.c=$(BUILD)/$(1)/%.o) $(BUILD)/$(1)/orchestrator/node/test/node_dir.o \
 		$(BUILD)/$(1)/plugin.a $(BUILD)/$(1)/lib.a
 	@mkdir -p $$(@D)

@@ -28,9 +28,10 @@ static int load_on_node(struct node *node, void *arg, struct err *err)
 	const struct buf *archive = arg;
 	const char *name = job_image_name(archive, arena, err);
 
-	if (!name || node_feed(node, argv(SH(load_image), ARCHIVE, name),
-			       &(struct node_input){ -1, archive->data, archive->len },
-			       deadline_in(LOAD_MS), err))
+	if (!name ||
+	    node_run_writing(node, argv(SH(load_image), ARCHIVE, name),
+			     &(struct node_input){ -1, archive->data, archive->len },
+			     argv(ARCHIVE, "/var/lib/containerd"), deadline_in(LOAD_MS), err))
 		return err_in(err, "cannot load the jobs' image");
 	return 0;
 }

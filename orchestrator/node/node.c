@@ -3,11 +3,20 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "node/changes.h"
 #include "node/scripts.h"
 
 #include <stdio.h>
 
 enum { ERRORS_MAX = 4096, SUM_MAX = 64 + 2 * 4096, GUARDED_MAX = 128, GUARD_STATUS = 93 };
+enum { SYNC_STATUS = 94 }; /* of durably.sh */
+
+struct command {
+	const char *const *args;
+	const struct node_input *input; /* NULL: none */
+	const char *const *synced;      /* paths; NULL: those of changes_of_command() */
+	bool syncs_file_systems;        /* of these paths, and not only the paths themselves */
+};
 
 int node_open(struct node *node, uint64_t deadline, struct err *err)
 {
@@ -43,34 +52,69 @@ static bool is_read_only(const char *program)
 	return text_among(program, " cat df du grep ls mountpoint pgrep stat test true ");
 }
 
-static int run_command(struct node *node, const char *const args[], const struct node_input *input,
-		       uint64_t deadline, struct buf *out, struct buf *errs, int *status,
-		       struct err *err)
+/* The words that run the command and sync its changes, in one round trip. */
+static const char *const *make_durable(struct arena *arena, const struct command *command)
 {
+	struct tree *named = tree_list(arena);
+	size_t count = 0;
+
+	for (size_t i = 0; command->synced && command->synced[i]; i++)
+		tree_add(named, tree_new_string(arena, command->synced[i]));
+	const struct tree *paths =
+		command->synced ? named : changes_of_command(arena, command->args);
+	if (!paths->first)
+		return command->args;
+
+	const char *const head[] = { SH(durably),
+				     command->syncs_file_systems ? "file-systems" : "files",
+				     arena_printf(arena, "%zu", tree_count(paths)) };
+	while (command->args[count])
+		count++;
+	const char **all =
+		arena_alloc(arena, (LENGTH(head) + tree_count(paths) + count + 1) * sizeof(*all));
+	const char **next = all + LENGTH(head);
+	memcpy(all, head, sizeof(head));
+	for (const struct tree *at = paths->first; at; at = at->next)
+		*next++ = at->text;
+	memcpy(next, command->args, (count + 1) * sizeof(*all));
+	return all;
+}
+
+static int run_command(struct node *node, const struct command *command, uint64_t deadline,
+		       struct buf *out, struct buf *errs, int *status, struct err *err)
+{
+	scoped(arena) struct arena *arena = node->is_durable ? arena_new() : NULL;
+	const char *const *args = command->args;
+	const char *const *sent = node->is_durable ? make_durable(arena, command) : args;
+	const struct node_input *input = command->input;
 	uint64_t start = now_ms();
 	const bool read_only = node->read_only;
 
 	node->read_only = read_only || is_read_only(args[0]);
 	int failed = node->guard
-			     ? run_guarded(node, args, input, deadline, out, errs, status, err)
-			     : node->ops->run(node, args, input, deadline, out, errs, status, err);
+			     ? run_guarded(node, sent, input, deadline, out, errs, status, err)
+			     : node->ops->run(node, sent, input, deadline, out, errs, status, err);
 	node->read_only = read_only;
 	if (failed)
 		return -1;
 	log_at(6, "%s: %s %s %s: exit %d, %llu ms", node->name, args[0], args[1] ? args[1] : "",
 	       args[1] && args[2] ? args[2] : "", *status, (unsigned long long)(now_ms() - start));
-	return 0;
+	if (sent == args || *status != SYNC_STATUS)
+		return 0;
+	err_set(err, ERR_REMOTE, "a change has not reached the disk");
+	err_add_last_line(err, buf_str(errs));
+	return err_hint(err, "check the disk on that node, with dmesg and df");
 }
 
 /* An exit status that is not 0 is an error, with the first line of the standard error. */
-static int run_successfully(struct node *node, const char *const args[],
-			    const struct node_input *input, uint64_t deadline, struct buf *out,
-			    struct err *err)
+static int run_successfully(struct node *node, const struct command *command, uint64_t deadline,
+			    struct buf *out, struct err *err)
 {
+	const char *const *args = command->args;
 	scoped(buf) struct buf errs = BUF_INIT(ERRORS_MAX);
 	int status;
 
-	if (run_command(node, args, input, deadline, out, &errs, &status, err))
+	if (run_command(node, command, deadline, out, &errs, &status, err))
 		return -1;
 	if (status == 0)
 		return 0;
@@ -89,19 +133,36 @@ int node_try(struct node *node, const char *const args[], uint64_t deadline, str
 	scoped(buf) struct buf errs = BUF_INIT(ERRORS_MAX);
 	int ignored;
 
-	return run_command(node, args, NULL, deadline, out, &errs, status ? status : &ignored, err);
+	return run_command(node, &(struct command){ .args = args }, deadline, out, &errs,
+			   status ? status : &ignored, err);
 }
 
 int node_run(struct node *node, const char *const args[], uint64_t deadline, struct buf *out,
 	     struct err *err)
 {
-	return run_successfully(node, args, NULL, deadline, out, err);
+	return run_successfully(node, &(struct command){ .args = args }, deadline, out, err);
 }
 
 int node_feed(struct node *node, const char *const args[], const struct node_input *input,
 	      uint64_t deadline, struct err *err)
 {
-	return run_successfully(node, args, input, deadline, NULL, err);
+	return run_successfully(node, &(struct command){ args, .input = input }, deadline, NULL,
+				err);
+}
+
+int node_run_writing(struct node *node, const char *const args[], const struct node_input *input,
+		     const char *const places[], uint64_t deadline, struct err *err)
+{
+	const struct command command = { args, input, places, .syncs_file_systems = true };
+
+	return run_successfully(node, &command, deadline, NULL, err);
+}
+
+int node_sync_file(struct node *node, const char *path, uint64_t deadline, struct err *err)
+{
+	const struct command command = { argv("true"), .synced = argv(path) };
+
+	return run_successfully(node, &command, deadline, NULL, err);
 }
 
 int node_stream(struct node *node, const char *const args[], uint64_t deadline, uint64_t stall_ms,
@@ -166,7 +227,9 @@ static int write_file(struct node *node, const char *const command[],
 		      const struct node_input *input, const char *path, unsigned mode,
 		      uint64_t deadline, struct err *err)
 {
-	const char *sync = input && input->fd < 0 ? "conv=fsync" : NULL;
+	static const char *const nothing[] = { NULL };
+	const bool is_upload = !input || input->fd >= 0;
+	scoped(mem) char *directory = dir_of(path);
 	const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
 	const int dir = slash ? (int)(slash - path) : 0;
 	/* DIR/.NAME.new, because kubelet ignores manifests whose name begins with a dot. */
@@ -183,14 +246,15 @@ static int write_file(struct node *node, const char *const command[],
 	}
 	words[count] = temporary;
 	snprintf(octal, sizeof(octal), "%04o", mode & 07777);
-	if (node_run(node, argv("install", "-m", octal, "/dev/null", temporary), deadline, NULL,
-		     err) ||
-	    run_successfully(
-		    node,
-		    command ? words
-			    : argv("dd", of, "bs=1M", "iflag=fullblock", "status=none", sync),
-		    input, deadline, NULL, err) ||
-	    node_run(node, argv("mv", "-T", temporary, path), deadline, NULL, err)) {
+	const char *const *dd = argv("dd", of, "bs=1M", "iflag=fullblock", "status=none");
+	const struct command commands[] = {
+		{ argv("install", "-m", octal, "/dev/null", temporary), .synced = nothing },
+		{ command ? words : dd, input, .synced = is_upload ? nothing : argv(temporary) },
+		{ argv("mv", "-T", temporary, path), .synced = argv(directory) },
+	};
+	for (size_t i = 0; i < LENGTH(commands); i++) {
+		if (!run_successfully(node, &commands[i], deadline, NULL, err))
+			continue;
 		if (err->code == ERR_REMOTE)
 			node_run(node, argv("rm", "-f", temporary), deadline_in(5000), NULL,
 				 NO_ERR);
@@ -343,8 +407,6 @@ int node_move(struct node *node, const char *from, const char *to, uint64_t dead
 	      struct err *err)
 {
 	bool found;
-	scoped(mem) char *from_dir = dir_of(from);
-	scoped(mem) char *to_dir = dir_of(to);
 
 	if (node_exists(node, to, deadline, &found, err))
 		return -1;
@@ -352,7 +414,7 @@ int node_move(struct node *node, const char *from, const char *to, uint64_t dead
 		return err_set(err, ERR_REMOTE, "cannot move %s: %s already exists", from, to);
 	if (node_run(node, argv("mv", "-T", from, to), deadline, NULL, err))
 		return err_in(err, "cannot move %s to %s", from, to);
-	return node_run(node, argv("sync", "-d", from_dir, to_dir), deadline, NULL, err);
+	return 0;
 }
 
 int node_tunnel(struct node *node, const char *host, unsigned port, uint64_t deadline,

@@ -4,6 +4,9 @@
  * looks like a node, for tests (node_dir).  A command is an argv and never a shell line: node_ssh
  * alone quotes and adds sudo.  A node is used by one thread at a time.  An idle session is kept
  * alive (ssh.c).  Deadlines are monotonic milliseconds, see clock.h.
+ *
+ * On a host of the cluster, what a command has changed is on the disk when it returns: see
+ * changes.h.  The one exception is the contents of an upload.
  */
 #pragma once
 
@@ -73,6 +76,7 @@ struct node {
 	void *impl;        /* belongs to ops */
 	int cancel_fd;     /* becomes readable on cancel; -1: none.  Set by the fleet */
 	bool direct;       /* connect to its ports without a tunnel.  The caller may set it */
+	bool is_durable;   /* changes are synced: it is a host, and not for scratch files */
 	bool ionice;       /* `ionice -c3` works there.  Set by the caller */
 	bool low_priority; /* the running command is niced.  Set by node.c */
 	bool read_only;    /* the running command changes nothing.  Set by node.c */
@@ -105,6 +109,17 @@ int node_run(struct node *node, const char *const argv[], uint64_t deadline, str
 int node_try(struct node *node, const char *const argv[], uint64_t deadline, struct buf *out,
 	     int *status, struct err *err);
 
+/*
+ * As node_run, for a program such as kubeadm, whose arguments do not tell which files it writes.
+ * The file systems of `places`, a list of paths that ends with NULL, are synced as a whole before
+ * it returns.  A place need not exist.  `input` may be NULL, and the output is thrown away.
+ */
+int node_run_writing(struct node *node, const char *const argv[], const struct node_input *input,
+		     const char *const places[], uint64_t deadline, struct err *err);
+
+/* Syncs the contents of an upload.  -1: as node_run. */
+int node_sync_file(struct node *node, const char *path, uint64_t deadline, struct err *err);
+
 /* As node_run, with a standard input.  The output is thrown away. */
 int node_feed(struct node *node, const char *const argv[], const struct node_input *input,
 	      uint64_t deadline, struct err *err);
@@ -133,7 +148,7 @@ int node_check_guard(struct node *node, uint64_t deadline, struct err *err);
 /*
  * Writes `size` bytes, from fd's current offset, to a file on the node with that mode, owned by
  * root.  The file appears whole or not at all.  Runs at low priority, because etcd serves
- * meanwhile.  It is not synced: after a power cut its contents must be checked.
+ * meanwhile.  Its contents are not synced: see node_sync_file().
  */
 int node_upload(struct node *node, int fd, uint64_t size, const char *path, unsigned mode,
 		uint64_t deadline, struct err *err);
@@ -180,7 +195,7 @@ int node_read_clock(struct node *node, uint64_t deadline, uint64_t *now, struct 
 int node_exists(struct node *node, const char *path, uint64_t deadline, bool *found,
 		struct err *err);
 
-/* Renames a file or directory, and syncs both parent directories.  -1 when `to` exists. */
+/* Renames a file or directory.  -1 when `to` exists. */
 int node_move(struct node *node, const char *from, const char *to, uint64_t deadline,
 	      struct err *err);
 

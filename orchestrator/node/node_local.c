@@ -84,7 +84,9 @@ void node_local_init_host(struct node *node, const char *name, const char *addre
 {
 	static const struct node_ops ops = { .run = host_run, .tunnel = host_tunnel };
 
-	*node = (struct node){ .name = name, .address = address, .ops = &ops, .cancel_fd = -1 };
+	*node = (struct node){
+		.name = name, .address = address, .ops = &ops, .is_durable = true, .cancel_fd = -1
+	};
 }
 
 bool node_local_has_address(const char *address)

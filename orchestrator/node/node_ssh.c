@@ -190,6 +190,7 @@ void node_ssh_init(struct node *node, const char *name, const char *address,
 			       .address = address,
 			       .ops = &node_ssh_ops,
 			       .impl = impl,
+			       .is_durable = true,
 			       .cancel_fd = -1 };
 }
 

@@ -573,6 +573,7 @@ int file_repair_finish(const struct pki_host *files, struct host_repair *repair,
 	repair->node.needs_kubeadm = repair->commands->first != NULL;
 	tree_set_kind(arena, notes, "RepairNotes");
 	tree_set_shared(arena, notes, "kubeadm", repair->commands);
+	tree_set_string(arena, notes, "pki", pki_host_pki_path(files, ""));
 	tree_set_string(arena, notes, "restarts", repair->restarts);
 	tree_set_bool(arena, notes, "atOnce", at_once);
 	tree_set_bool(arena, notes, "downtime", repair->downtime);

@@ -110,7 +110,7 @@ static void add_undo_failure(struct err *err, const struct err *undo_err, bool o
 static int mark_undoing(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
-	return run_state_mark_durable(node, ctx, "undoing", deadline, err);
+	return run_state_mark(node, ctx, "undoing", deadline, err);
 }
 
 /*

@@ -34,17 +34,14 @@ static int mark_committed(struct node *node, const struct play_ctx *ctx, uint64_
 			  struct err *err)
 {
 	scoped(mem) char *directory = path_run(ctx, NULL);
-	bool there[2];
+	bool is_there;
 	int failed;
 
-	if (probe_exist(node, argv(directory, RUN_PATH(ctx->run, MARK_COMMITTED)), 2, deadline,
-			there, err))
+	if (node_exists(node, directory, deadline, &is_there, err))
 		return err_in(err, "recording the point of no return");
-	if (!there[0]) /* the run has ended on this node, and was cleaned */
+	if (!is_there) /* the run has ended on this node, and was cleaned */
 		return 0;
-	/* a mark from an earlier attempt may not be on the disk yet */
-	failed = there[1] ? node_run(node, argv("sync", "-d", directory), deadline, NULL, err)
-			  : run_state_mark_durable(node, ctx, MARK_COMMITTED, deadline, err);
+	failed = run_state_mark(node, ctx, MARK_COMMITTED, deadline, err);
 	return failed ? err_in(err, "recording the point of no return") : 0;
 }
 

@@ -92,7 +92,7 @@ int park_manifests(const struct service *s, const struct manifest_place at[PODS_
 	if (file_command_run(s->node, &park, deadline, err) ||
 	    file_command_run(s->node, &drop_copies, deadline, err))
 		return -1;
-	return node_run(s->node, argv("sync", "-d", MANIFESTS, parked), deadline, NULL, err);
+	return 0;
 }
 
 /* Writes a copy with the annotation into the directory from which it is renamed into place. */
@@ -191,12 +191,10 @@ int unpark_manifests(const struct service *s, struct manifest_place at[PODS_MAX]
 	};
 	scoped(file_command) struct file_command keep = { .args = { "mv", "-t", originals, "--" },
 							  .options = 4 };
-	bool keeps = false;
 
 	if (!s->undoing && write_copies(s, at, deadline, err))
 		return -1;
 	for (size_t i = 0; s->programs[i]; i++) {
-		keeps |= !s->undoing && (at[i].parked || at[i].started);
 		if (!at[i].parked)
 			continue;
 		/* in an undo the original replaces whatever is there */
@@ -206,15 +204,9 @@ int unpark_manifests(const struct service *s, struct manifest_place at[PODS_MAX]
 			file_command_add_take(&put_back,
 					      path_of_run(s->run, ANNOTATED, s->programs[i]));
 	}
-	if (file_command_run(s->node, &put_back, deadline, err) ||
-	    node_run(s->node, argv("sync", "-d", MANIFESTS), deadline, NULL, err))
+	if (file_command_run(s->node, &put_back, deadline, err))
 		return -1;
-	/* if nothing is kept, the run may have finished here already and the directory be gone */
-	if (!keeps)
-		return 0;
-	if (file_command_run(s->node, &keep, deadline, err))
-		return -1;
-	return node_run(s->node, argv("sync", "-d", originals), deadline, NULL, err);
+	return file_command_run(s->node, &keep, deadline, err);
 }
 
 int renew_manifest(const struct service *s, const char *pod, unsigned attempt, uint64_t deadline,

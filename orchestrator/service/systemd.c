@@ -46,23 +46,14 @@ static int reload(const struct service *s, uint64_t deadline, struct err *err)
 static int put_drop_in(const struct service *s, const char *path, const struct buf *text,
 		       unsigned mode, uint64_t deadline, struct err *err)
 {
-	scoped(mem) char *directory = drop_in_dir(s);
-
-	if (node_write(s->node, text->data, text->len, path, mode, deadline, err) ||
-	    node_run(s->node, argv("sync", "-d", directory), deadline, NULL, err))
+	if (node_write(s->node, text->data, text->len, path, mode, deadline, err))
 		return -1;
 	return reload(s, deadline, err);
 }
 
 static int make_file(const struct service *s, const char *name, uint64_t deadline, struct err *err)
 {
-	scoped(mem) char *path = service_path(s->run, name);
-
-	if (node_run(s->node, argv("install", "-m", "0600", "/dev/null", path), deadline, NULL,
-		     err))
-		return -1;
-	*strrchr(path, '/') = '\0';
-	return node_run(s->node, argv("sync", "-d", path), deadline, NULL, err);
+	return node_run(s->node, argv("touch", RUN_PATH(s->run, name)), deadline, NULL, err);
 }
 
 static int check_unit(const struct service *s, uint64_t deadline, struct err *err)
@@ -123,9 +114,7 @@ static int prepare(const struct service *s, uint64_t deadline, struct err *err)
 	    node_exists(s->node, directory, deadline, &has_dir, err) ||
 	    (!has_dir && node_run(s->node, argv("install", "-d", "-m", "0755", directory), deadline,
 				  NULL, err)) ||
-	    node_write(s->node, text, strlen(text), path, 0644, deadline, err) ||
-	    node_run(s->node, argv("sync", "-d", directory, "/etc/systemd/system"), deadline, NULL,
-		     err))
+	    node_write(s->node, text, strlen(text), path, 0644, deadline, err))
 		return -1;
 	return reload(s, deadline, err);
 }
@@ -153,7 +142,7 @@ static int is_held(const struct service *s, uint64_t deadline, bool *held, struc
  */
 static int start(const struct service *s, uint64_t deadline, struct err *err)
 {
-	const char *held = RUN_PATH(s->run, HELD), *parked = RUN_PATH(s->run, "parked");
+	const char *held = RUN_PATH(s->run, HELD);
 	const char *unit = s->member->unit;
 	bool guarded = true, was_down = false;
 
@@ -164,7 +153,6 @@ static int start(const struct service *s, uint64_t deadline, struct err *err)
 	if (!guarded) /* this run has not stopped it */
 		return 0;
 	if (node_run(s->node, argv("rm", "-f", held), deadline, NULL, err) ||
-	    node_run(s->node, argv("sync", "-d", parked), deadline, NULL, err) ||
 	    node_try(s->node, argv("systemctl", "reset-failed", "--", unit), deadline, NULL, NULL,
 		     err))
 		return -1;

@@ -11,6 +11,7 @@
  * Below the run's directory, beside REBUILD_KUBEADM and the driver's INCOMING:
  *
  *   kubeadm   a list of its commands, each a list of words
+ *   pki       its certificatesDir
  *   restarts  the first pod to restart: "etcd", "kube-apiserver" or "kube-controller-manager".
  *             Those
  *             after it restart too.  Missing: none does.

@@ -125,6 +125,7 @@ static int from_user(struct node *node, const struct play_ctx *ctx, uint64_t dea
 		return err_errno(err, ERR_FILE, "%s", ctx->etcdutl);
 	if (upload_file(node, fd, (uint64_t)st.st_size, TOOL_PATH(ctx, true), 0700, deadline,
 			err) ||
+	    node_sync_file(node, TOOL_PATH(ctx, true), deadline, err) ||
 	    try_tools(node, ctx, ctx->etcdutl, deadline, works, err))
 		return -1;
 	if (*works)

@@ -159,7 +159,7 @@ int run_state_update_bump(struct node *node, const struct play_ctx *ctx, uint64_
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(buf) struct buf text = BUF_INIT(STATE_MAX);
-	scoped(mem) char *directory = path_run(ctx, NULL), *built = path_run(ctx, MARK_BUILT);
+	scoped(mem) char *built = path_run(ctx, MARK_BUILT);
 	scoped(mem) char *path = path_run(ctx, "state.json");
 
 	if (!ctx->bump_revision)
@@ -178,8 +178,7 @@ int run_state_update_bump(struct node *node, const struct play_ctx *ctx, uint64_
 		}
 	buf_clear(&text);
 	if (json_write(state, false, &text, err) ||
-	    node_run(node, argv("rm", "-f", built), deadline, NULL, err) ||
-	    node_run(node, argv("sync", "-d", directory), deadline, NULL, err))
+	    node_run(node, argv("rm", "-f", built), deadline, NULL, err))
 		return -1;
 	return node_write(node, text.data, text.len, path, 0600, deadline, err);
 }
@@ -312,16 +311,8 @@ int run_state_read(struct node *node, const char *run, struct arena *arena, uint
 int run_state_mark(struct node *node, const struct play_ctx *ctx, const char *mark,
 		   uint64_t deadline, struct err *err)
 {
-	return node_run(node, argv("install", "-m", "0600", "/dev/null", RUN_PATH(ctx->run, mark)),
-			deadline, NULL, err);
-}
-
-int run_state_mark_durable(struct node *node, const struct play_ctx *ctx, const char *mark,
-			   uint64_t deadline, struct err *err)
-{
-	if (run_state_mark(node, ctx, mark, deadline, err))
-		return -1;
-	return node_run(node, argv("sync", "-d", RUN_PATH(ctx->run, NULL)), deadline, NULL, err);
+	/* Unlike install, this never removes a mark that is there already. */
+	return node_run(node, argv("touch", RUN_PATH(ctx->run, mark)), deadline, NULL, err);
 }
 
 int run_state_marked(struct node *node, const struct play_ctx *ctx, const char *mark,
@@ -393,7 +384,7 @@ int run_state_take_over(struct node *node, const struct play_ctx *ctx, uint64_t 
 	if (node_run(node, argv("install", "-d", "-m", "0700", directory), deadline, NULL, err) ||
 	    run_state_write_holder(node, ctx, deadline, err))
 		return -1;
-	return node_run(node, argv("sync", "-d", directory), deadline, NULL, err);
+	return 0;
 }
 
 int run_state_list_runs(struct node *node, uint64_t deadline, char runs[][RUN_ID_SIZE], size_t max,

@@ -74,12 +74,10 @@ int run_state_probe(struct node *node, const char *run, uint64_t deadline, struc
 
 /*
  * A mark is an empty file in the run's directory ("undoing", "served-etcd").  These create one,
- * create and sync one, and test for one.
+ * and test for one.
  */
 int run_state_mark(struct node *node, const struct play_ctx *ctx, const char *mark,
 		   uint64_t deadline, struct err *err);
-int run_state_mark_durable(struct node *node, const struct play_ctx *ctx, const char *mark,
-			   uint64_t deadline, struct err *err);
 int run_state_marked(struct node *node, const struct play_ctx *ctx, const char *mark,
 		     uint64_t deadline, bool *marked, struct err *err);
 

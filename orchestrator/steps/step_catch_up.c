@@ -305,8 +305,8 @@ static int write_records(struct node *node, struct catch_up *own, const char *di
 	     node_run(node, argv("truncate", "-s", seek + strlen("seek="), to + strlen("of=")),
 		      deadline, NULL, err)) ||
 	    node_feed(node,
-		      argv("dd", to, "bs=256K", "oflag=seek_bytes", seek,
-			   "conv=nocreat,notrunc,fsync", "status=none"),
+		      argv("dd", to, "bs=256K", "oflag=seek_bytes", seek, "conv=nocreat,notrunc",
+			   "status=none"),
 		      &input, deadline, err))
 		return -1;
 	own->offset += records->len;

@@ -26,7 +26,7 @@ static int check_programs(struct node *node, const struct play_ctx *ctx, uint64_
 		     argv(SH(missing_programs), "pgrep", "flock", "timeout", "dd", "install",
 			  "sync", "df", "stat", "sha256sum", "find", "kill", "chown", "head",
 			  "mountpoint", "ln", "cp", "rm", "mv", "chmod", "nice", "grep", "readlink",
-			  "date"),
+			  "date", "touch"),
 		     deadline, &out, err))
 		return -1;
 	if (!out.len)

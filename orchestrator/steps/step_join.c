@@ -239,7 +239,7 @@ static int remove_member(struct attempt *a, struct err *err)
 	for (const struct etcd_member *m = a->listed.list; m < a->listed.list + a->listed.count;
 	     m++)
 		if (is_old(a, m->id) &&
-		    (run_state_mark_durable(a->node, a->ctx, MARK_REMOVING, a->deadline, err) ||
+		    (run_state_mark(a->node, a->ctx, MARK_REMOVING, a->deadline, err) ||
 		     membership_remove(a->client, m->id, soon(a, CHANGE_MS), err)))
 			return -1;
 	return clear_corrupt(a, err);

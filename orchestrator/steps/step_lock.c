@@ -74,8 +74,7 @@ int step_lock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	    (ctx->holder[0] && run_state_write_holder(node, ctx, deadline, err)) ||
 	    run_state_write(node, ctx, deadline, err) || link_lock(node, ctx, deadline, err))
 		return -1;
-	return node_run(node, argv("sync", "-d", RUNS_PARENT, RUNS, RUN_PATH(ctx->run, NULL)),
-			deadline, NULL, err);
+	return 0;
 }
 
 /* The marks may not tell: a service is stopped before it gets its mark. */
@@ -105,22 +104,6 @@ static int remove_run_dir(struct node *node, const struct play_ctx *ctx, uint64_
 	return node_try(node, argv("rmdir", RUNS), deadline, NULL, NULL, err);
 }
 
-/* Or a power cut would bring back the lock of a run that we have reported as ended. */
-static int sync_unlock(struct node *node, uint64_t deadline, struct err *err)
-{
-	static const char *const directories[] = { RUNS, RUNS_PARENT };
-
-	for (size_t i = 0; i < LENGTH(directories); i++) {
-		bool found;
-		if (node_exists(node, directories[i], deadline, &found, err))
-			return -1;
-		if (found)
-			return node_run(node, argv("sync", "-d", directories[i]), deadline, NULL,
-					err);
-	}
-	return 0;
-}
-
 /* The manifests that are still parked on a blank machine go with the run's directory. */
 int step_unlock_blank(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
@@ -134,9 +117,7 @@ int step_unlock_blank(struct node *node, const struct play_ctx *ctx, uint64_t de
 			       : -1;
 	if (ours && node_run(node, argv("rm", "-f", LOCK_FILE), deadline, NULL, err))
 		return -1;
-	if (ctx->undoing && remove_run_dir(node, ctx, deadline, err))
-		return -1;
-	return sync_unlock(node, deadline, err);
+	return ctx->undoing ? remove_run_dir(node, ctx, deadline, err) : 0;
 }
 
 int step_unlock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -155,9 +136,9 @@ int step_unlock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t de
 
 int step_drop_run(struct node *node, const struct play_ctx *ctx, uint64_t deadline, struct err *err)
 {
-	if (step_unlock_nodes(node, ctx, deadline, err) || remove_run_dir(node, ctx, deadline, err))
+	if (step_unlock_nodes(node, ctx, deadline, err))
 		return -1;
-	return sync_unlock(node, deadline, err);
+	return remove_run_dir(node, ctx, deadline, err);
 }
 
 int unlock_unstarted_run(struct node *node, const struct play_ctx *ctx, uint64_t deadline,

@@ -183,9 +183,10 @@ int step_drop_member(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	if (kill_tools(node, staged, deadline, err))
 		return -1;
 	/* remove the mark first: a half-removed member must not count as built */
-	return node_run(node,
-			argv("rm", "-rf", "--", RUN_PATH(ctx->run, MARK_BUILT), staged, wal_staged),
-			deadline, NULL, err);
+	if (node_run(node, argv("rm", "-f", "--", RUN_PATH(ctx->run, MARK_BUILT)), deadline, NULL,
+		     err))
+		return -1;
+	return node_run(node, argv("rm", "-rf", "--", staged, wal_staged), deadline, NULL, err);
 }
 
 int step_build_member(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -238,7 +239,7 @@ int step_stage_empty(struct node *node, const struct play_ctx *ctx, uint64_t dea
 		     err) ||
 	    copy_owner(node, self->member, inner, deadline, err))
 		return -1;
-	return node_run(node, argv("sync", "-d", staged, data_dir), deadline, NULL, err);
+	return 0;
 }
 
 int step_drop_empty(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -257,8 +258,10 @@ int step_drop_empty(struct node *node, const struct play_ctx *ctx, uint64_t dead
 int step_sync_member(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
-	if (node_run(node, argv("sync", "-f", play_node(ctx, node)->member->data_dir), deadline,
-		     NULL, err))
+	const struct member *member = play_node(ctx, node)->member;
+
+	if (node_run_writing(node, argv("true"), NULL, argv(member->data_dir, member->wal_dir),
+			     deadline, err))
 		return -1;
 	return run_state_mark(node, ctx, MARK_BUILT, deadline, err);
 }

@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "node/scripts.h"
+#include "steps/kubeadm.h"
 #include "steps/paths.h"
 #include "steps/rebuild.h"
 #include "steps/run_state.h"
@@ -96,6 +97,13 @@ int run_put_file(struct node *node, const char *run, const struct tar_entry *fil
 		       : 0;
 }
 
+static int copy_directory(struct node *node, const char *from, const char *to, uint64_t deadline,
+			  struct err *err)
+{
+	return node_run_writing(node, argv(SH(copy_directory), from, to), NULL, argv(to), deadline,
+				err);
+}
+
 int step_put_files(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		   struct err *err)
 {
@@ -112,8 +120,7 @@ int step_put_files(struct node *node, const struct play_ctx *ctx, uint64_t deadl
 	for (size_t i = 0; i < wanted->file_count; i++)
 		if (run_put_file(node, run, &wanted->files[i], deadline, err))
 			return -1;
-	if (node_run(node, argv(SH(copy_directory), KUBELET_DIR, before), deadline, NULL, err) ||
-	    node_run(node, argv("sync", "-f", run), deadline, NULL, err))
+	if (copy_directory(node, KUBELET_DIR, before, deadline, err))
 		return -1;
 	return run_state_mark(node, ctx, MARK_FILES_PUT, deadline, err);
 }
@@ -140,11 +147,15 @@ static int run_phase(struct node *node, const struct play_ctx *ctx, const char *
 		     const char *part, uint64_t deadline, struct err *err)
 {
 	scoped(mem) char *config = mem_printf("--config=%s", RUN_PATH(ctx->run, REBUILD_KUBEADM));
+	scoped(arena) struct arena *arena = arena_new();
+	const struct tree *notes = rebuild_notes_read(node, ctx->run, arena, deadline, err);
 
-	return node_run(node, argv(SH(kubeadm), "init", "phase", phase, config, part), deadline,
-			NULL, err)
-		       ? err_in(err, "kubeadm init phase %s", phase)
-		       : 0;
+	if (!notes)
+		return -1;
+	if (kubeadm_run(node, argv("init", "phase", phase, config, part),
+			tree_string(notes, "certificatesDir"), deadline, err))
+		return err_in(err, "kubeadm init phase %s", phase);
+	return 0;
 }
 
 int step_set_up_node(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -157,12 +168,11 @@ int step_set_up_node(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	if (done)
 		return 0;
 	/* kubelet watches the directory only if it is there when it starts */
-	if (run_state_mark_durable(node, ctx, MARK_SET_UP_BEGUN, deadline, err) ||
+	if (run_state_mark(node, ctx, MARK_SET_UP_BEGUN, deadline, err) ||
 	    node_run(node, argv("mkdir", "-p", MANIFESTS), deadline, NULL, err) ||
 	    run_phase(node, ctx, "certs", "all", deadline, err) ||
 	    run_phase(node, ctx, "kubeconfig", "all", deadline, err) ||
-	    run_phase(node, ctx, "kubelet-start", NULL, deadline, err) ||
-	    node_run(node, argv("sync", "-f", MANIFESTS), deadline, NULL, err))
+	    run_phase(node, ctx, "kubelet-start", NULL, deadline, err))
 		return -1;
 	return run_state_mark(node, ctx, MARK_SET_UP, deadline, err);
 }
@@ -181,13 +191,12 @@ int step_reset_node(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	if (!begun)
 		return 0;
 	const struct tree *notes = rebuild_notes_read(node, ctx->run, arena, deadline, err);
+	const char *certificates = tree_string(notes, "certificatesDir");
 	/* with admin.conf, kubeadm would wait for the API */
 	if (!notes || node_run(node, argv("rm", "-f", ADMIN_CONF), deadline, NULL, err) ||
-	    node_run(node,
-		     argv(SH(kubeadm), "reset", "phase", "cleanup-node", "--cert-dir",
-			  tree_string(notes, "certificatesDir")),
-		     deadline, NULL, err) ||
-	    node_run(node, argv(SH(copy_directory), before, KUBELET_DIR), deadline, NULL, err))
+	    kubeadm_run(node, argv("reset", "phase", "cleanup-node", "--cert-dir", certificates),
+			certificates, deadline, err) ||
+	    copy_directory(node, before, KUBELET_DIR, deadline, err))
 		return -1;
 	/* drop-snapshot has done the same for the data dir */
 	if (self->member->wal_dir && !self->data_existed &&
@@ -204,7 +213,7 @@ int step_mark_stopped(struct node *node, const struct play_ctx *ctx, uint64_t de
 	if (run_state_mark(node, ctx, MARK_STOPPED "kube-controller-manager", deadline, err) ||
 	    run_state_mark(node, ctx, MARK_STOPPED "kube-apiserver", deadline, err))
 		return -1;
-	return run_state_mark_durable(node, ctx, MARK_STOPPED "etcd", deadline, err);
+	return run_state_mark(node, ctx, MARK_STOPPED "etcd", deadline, err);
 }
 
 int step_start_other_pods(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -227,7 +236,14 @@ int step_start_other_pods(struct node *node, const struct play_ctx *ctx, uint64_
 int step_finish_kubelet(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
-	if (node_run(node, argv("systemctl", "enable", "kubelet"), deadline, NULL, err))
+	scoped(arena) struct arena *arena = arena_new();
+	struct tree *rewritten = tree_list(arena);
+
+	tree_add(rewritten, tree_new_string(arena, "/etc/kubernetes/kubelet.conf"));
+	if (node_run_writing(node, argv("systemctl", "enable", "kubelet"), NULL,
+			     argv("/etc/systemd/system"), deadline, err) ||
+	    kubeadm_rewind(node, ctx, deadline, err) ||
+	    kubeadm_keep(node, ctx, rewritten, deadline, err))
 		return -1;
 	return run_phase(node, ctx, "kubelet-finalize", "all", deadline, err);
 }

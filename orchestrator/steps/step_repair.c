@@ -9,11 +9,13 @@
 #include "etcd/etcd_api.h"
 #include "node/scripts.h"
 #include "service/park_manifest.h"
+#include "steps/kubeadm.h"
 #include "steps/paths.h"
 #include "steps/rebuild.h"
 #include "steps/repair.h"
 #include "steps/run_state.h"
 
+#define MARK_CERTS_MADE "certs-made"
 #define MARK_PODS_STOPPED "pods-stopped"
 #define MARK_AT_ONCE "at-once"         /* its pods do not wait for their turn */
 #define MARK_ETCD_SPARED "etcd-spared" /* they restart without etcd */
@@ -106,7 +108,8 @@ int step_put_repair(struct node *node, const struct play_ctx *ctx, uint64_t dead
 			return -1;
 	if (put_aside(node, run, wanted->kept, "keep", deadline, err) ||
 	    put_aside(node, run, wanted->removed, "none", deadline, err) ||
-	    node_run(node, argv("sync", "-f", run), deadline, NULL, err))
+	    kubeadm_keep(node, ctx, wanted->kept, deadline, err) ||
+	    kubeadm_keep(node, ctx, wanted->removed, deadline, err))
 		return -1;
 	return run_state_mark(node, ctx, MARK_FILES_PUT, deadline, err);
 }
@@ -121,34 +124,44 @@ static const struct tree *read_notes(struct node *node, const struct play_ctx *c
 		       : json_parse(arena, buf_str(&text), text.len, NOTES_MAX, err);
 }
 
-/* kubeadm leaves alone what it has recreated already, and a second renewal does no harm. */
+static int run_kubeadm(struct node *node, const struct play_ctx *ctx, const struct tree *command,
+		       const char *certificates, uint64_t deadline, struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	const char *words[WORDS_MAX + 2] = { NULL }, *shown = "kubeadm";
+	size_t count = 0;
+
+	for (const struct tree *at = command->first; at && at->text && count < WORDS_MAX;
+	     at = at->next) {
+		words[count++] = at->text;
+		shown = arena_join_list(arena, shown, " ", at->text);
+	}
+	words[count] = arena_printf(arena, "--config=%s", RUN_PATH(ctx->run, REBUILD_KUBEADM));
+	return kubeadm_run(node, words, certificates, deadline, err) ? err_in(err, "%s", shown) : 0;
+}
+
 int step_make_certs(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(mem) char *run = path_run(ctx, NULL);
-	const char *config = arena_printf(arena, "--config=%s/" REBUILD_KUBEADM, run);
 	const struct tree *notes = read_notes(node, ctx, arena, deadline, err);
+	bool done;
 
-	for (const struct tree *at = tree_first(notes, "kubeadm"); at; at = at->next) {
-		const char *args[WORDS_MAX + 6] = { SH(kubeadm) }, *shown = "kubeadm";
-		size_t count = 4;
-		for (const struct tree *word = at->first;
-		     word && word->text && count < 4 + WORDS_MAX; word = word->next) {
-			args[count++] = word->text;
-			shown = arena_join_list(arena, shown, " ", word->text);
-		}
-		args[count] = config;
-		if (node_run(node, args, deadline, NULL, err))
-			return err_in(err, "%s", shown);
-	}
-	if (!notes ||
-	    (tree_is_true(notes, "rotates") &&
-	     node_run(node,
-		      argv(SH(link_kubelet), "/etc/kubernetes/kubelet.conf", KUBELET_CLIENT_PEM),
-		      deadline, NULL, err)))
+	if (!notes || run_state_marked(node, ctx, MARK_CERTS_MADE, deadline, &done, err))
 		return -1;
-	return node_run(node, argv("sync", "-f", run), deadline, NULL, err);
+	if (done)
+		return 0;
+	if (kubeadm_rewind(node, ctx, deadline, err))
+		return -1;
+	for (const struct tree *at = tree_first(notes, "kubeadm"); at; at = at->next)
+		if (run_kubeadm(node, ctx, at, tree_string(notes, "pki"), deadline, err))
+			return -1;
+	if (tree_is_true(notes, "rotates") &&
+	    node_run(node,
+		     argv(SH(link_kubelet), "/etc/kubernetes/kubelet.conf", KUBELET_CLIENT_PEM),
+		     deadline, NULL, err))
+		return -1;
+	return run_state_mark(node, ctx, MARK_CERTS_MADE, deadline, err);
 }
 
 /* --- after it */

@@ -107,9 +107,7 @@ static int stop_service(const struct service *s, const struct play_ctx *ctx, uin
 	if (marks.started)
 		return node_run(s->node, argv("rm", "-f", RUN_PATH(s->run, marks.started_name)),
 				deadline, NULL, err);
-	/* an undo after a power cut must find etcd's mark, if it finds the data swapped */
-	return (s->member ? run_state_mark_durable
-			  : run_state_mark)(s->node, ctx, marks.stopped_name, deadline, err);
+	return run_state_mark(s->node, ctx, marks.stopped_name, deadline, err);
 }
 
 /* After an undo: what served before must serve again, or the cluster is not as it was. */

@@ -132,13 +132,11 @@ static int swap_wal_in(struct node *node, const struct play_ctx *ctx, const char
 	if (!there[1] &&
 	    (node_run(node, argv("install", "-d", "-m", "0700", old), deadline, NULL, err) ||
 	     move_files(node, dir, AWAY, old, deadline, err) ||
-	     node_run(node, argv("install", "-m", "0600", "/dev/null", mark), deadline, NULL,
-		      err) ||
-	     node_run(node, argv("sync", "-d", dir, old), deadline, NULL, err)))
+	     node_run(node, argv("install", "-m", "0600", "/dev/null", mark), deadline, NULL, err)))
 		return -1;
 	if (there[0] && move_files(node, staged, IN, dir, deadline, err))
 		return -1;
-	return node_run(node, argv("sync", "-d", dir), deadline, NULL, err);
+	return 0;
 }
 
 static int swap_wal_out(struct node *node, const struct play_ctx *ctx, const char *dir,
@@ -154,11 +152,9 @@ static int swap_wal_out(struct node *node, const struct play_ctx *ctx, const cha
 	if (!there[0])
 		return 0;
 	if (there[1] && (move_files(node, dir, AWAY, staged, deadline, err) ||
-			 node_run(node, argv("sync", "-d", dir, staged), deadline, NULL, err) ||
 			 node_run(node, argv("rm", "-f", mark), deadline, NULL, err)))
 		return -1;
-	if (move_files(node, old, IN, dir, deadline, err) ||
-	    node_run(node, argv("sync", "-d", dir), deadline, NULL, err))
+	if (move_files(node, old, IN, dir, deadline, err))
 		return -1;
 	return node_try(node, argv("rmdir", old), deadline, NULL, NULL, err);
 }

@@ -12,4 +12,8 @@ if [ ! -e "$2" ]; then
 	ln -sf "$first" "$2"
 	sync "${2%/*}"
 fi
-sed -i "s|\(client-[a-z]*\)-data: .*|\1: $2|" "$1"
+cp -p "$1" "$1.new"
+sed "s|\(client-[a-z]*\)-data: .*|\1: $2|" "$1" >"$1.new"
+sync "$1.new"
+mv -T "$1.new" "$1"
+sync "$(dirname "$1")"

@@ -40,6 +40,7 @@ make_dir() {
 	make_dir "${1%/*}"
 	note "$1"
 	mkdir -m 755 "$1"
+	sync "${1%/*}/"
 }
 
 keep() {

@@ -81,6 +81,8 @@ int fake_blank_answer(struct fake_node *fake, const char *const args[],
 	const char *sent =
 		below(arena, fake, arena_printf(arena, RUNS "/%s/made", fake->world->ctx.run));
 
+	if (fake_is_for_kubeadm(args))
+		return 1;
 	if (strcmp(args[0], "kubeadm") == 0) {
 		buf_adds(out, "v1.37.0\n");
 	} else if (fake_is_script(args, script_addresses)) {

@@ -459,15 +459,6 @@ static void guard_drill(struct fake_node *fake, const char *const args[])
 			broken(fake, "a drill touches a manifest of the cluster");
 }
 
-/*
- * uutils, of Ubuntu 25.10 and later, flushes every disk of the node for it, while the API is down.
- */
-static void guard_sync(struct fake_node *fake, const char *const args[])
-{
-	if (strcmp(args[0], "sync") == 0 && args[1][0] != '-')
-		broken(fake, "sync without -d (directories) or -f (a file system)");
-}
-
 static int act(struct fake_node *fake, const char *const args[], const struct node_input *input,
 	       bool half, struct buf *out, struct buf *errs, int *status, struct err *err)
 {
@@ -475,7 +466,6 @@ static int act(struct fake_node *fake, const char *const args[], const struct no
 	guard_order(fake, args);
 	guard_drill(fake, args);
 	guard_tool(fake, args);
-	guard_sync(fake, args);
 	*status = 0;
 	if (fake_blank_answer(fake, args, input, out) || fake_repair_answer(fake, args, input))
 		return 1;

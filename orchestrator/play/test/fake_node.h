@@ -197,6 +197,9 @@ struct play_node fake_play_node(const struct fake_world *world, size_t index);
 void fake_world_survivor(struct fake_world *world);
 void fake_world_close(struct fake_world *world);
 
+/* Every process of every node ends, and what the files call for starts again. */
+void fake_world_reboot(struct fake_world *world);
+
 /* Faults are over: every node answers again. */
 void fake_world_repair(struct fake_world *world);
 
@@ -283,6 +286,13 @@ const char *fake_peers_wrong(const struct fake_world *world, bool done);
 static inline bool fake_is_script(const char *const args[], const char *script)
 {
 	return strcmp(args[0], "sh") == 0 && strcmp(args[2], script) == 0;
+}
+
+/* Whether it is a command of kubeadm_keep() or kubeadm_rewind(): the fake kubeadm needs neither. */
+static inline bool fake_is_for_kubeadm(const char *const args[])
+{
+	return (fake_is_script(args, script_put_file) || fake_is_script(args, script_drop_files)) &&
+	       strstr(args[4], "/before-kubeadm");
 }
 
 /* The nodes' hook. */

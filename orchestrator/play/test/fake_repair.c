@@ -84,6 +84,8 @@ int fake_repair_answer(struct fake_node *fake, const char *const args[],
 		return 0;
 	scoped(arena) struct arena *arena = arena_new();
 
+	if (fake_is_for_kubeadm(args))
+		return 1;
 	if (fake_is_script(args, script_put_file)) {
 		if (!fake_exists(kept_path(arena, fake, args[5])))
 			copy_file(below(arena, fake, args[5]), kept_path(arena, fake, args[5]));

@@ -307,11 +307,10 @@ static void do_stat(const struct command *c)
 		fail(c, c->message[c->count - 1]);
 }
 
-static void do_sync(const struct command *c)
+static void do_touch(const struct command *c)
 {
-	for (size_t i = c->first; i < c->count; i++)
-		if (!fake_exists(c->message[i]))
-			fail(c, c->message[i]);
+	if (has_dir(c, c->message[1]) && !fake_exists(c->message[1]))
+		fake_write(c->message[1], "", 0, 0600);
 }
 
 static void do_nothing(const struct command *c)
@@ -425,7 +424,7 @@ static const struct known programs[] = {
 	{ "ln", do_ln },
 	{ "rmdir", do_rmdir },
 	{ "test", do_test },
-	{ "sync", do_sync },
+	{ "touch", do_touch },
 	{ "du", do_du },
 	{ "stat", do_stat },
 	{ "chown", do_chown },

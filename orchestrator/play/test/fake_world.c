@@ -207,6 +207,19 @@ void fake_world_close(struct fake_world *world)
 	arena_free(world->cluster.arena);
 }
 
+void fake_world_reboot(struct fake_world *world)
+{
+	for (size_t i = 0; i < world->count; i++) {
+		struct fake_machine *m = &world->machines[i];
+		m->etcd_pid = m->api_pid = m->controllers[0] = m->controllers[1] = 0;
+		m->drill_etcd = m->drill_api = m->tool_pid = 0;
+		fake_unit_answer(&world->nodes[i], argv("systemctl", "daemon-reload"), NULL);
+		m->unit_stopped = fake_unit_is_held(&world->nodes[i]);
+	}
+	for (size_t i = 0; i < world->count; i++)
+		fake_tick(&world->nodes[i]);
+}
+
 void fake_world_repair(struct fake_world *world)
 {
 	for (size_t i = 0; i < world->count; i++) {

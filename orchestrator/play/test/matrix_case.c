@@ -433,6 +433,9 @@ bool matrix_case_play(struct stage *stage, struct tally *tally)
 	fake_journal_full(0, false);
 	if (wrong)
 		return report_failure(stage, tally, "run", wrong, result.err.text);
+	/* That is a power cut, since e2e/power-steps.bats shows that the files stay as they are. */
+	if (result.killed && c->fault == FAULT_KILLED_AFTER)
+		fake_world_reboot(world);
 	if (!check_outcome(stage, tally, "run", &result))
 		return false;
 	return (!result.killed && result.outcome != PLAY_NEEDS_YOU) ||

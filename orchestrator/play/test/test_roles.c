@@ -112,8 +112,9 @@ static void test_commit_needs_a_majority_of_members(void)
 /* Another machine must not undo the run below an API server that has served. */
 static void test_start_is_marked_first(void)
 {
-	const struct fake_answer cut[] = { { "sync -d " MANIFESTS, 1, NULL, ERR_INIT },
-					   { .has = NULL } };
+	const struct fake_answer cut[] = {
+		{ "mv -t " RUNS "/" FAKE_RUN "/originals", 1, NULL, ERR_INIT }, { .has = NULL }
+	};
 	scoped(arena) struct arena *arena = arena_new();
 	struct node *node = &world.fleet_nodes[1];
 	struct err err = ERR_INIT;

@@ -73,7 +73,7 @@ static void test_round_trip(void)
 	write_on_node(&world, RUNS_DIR "/lock", "run " FAKE_RUN " since x by y\n");
 	CHECK_INT(run_state_read(node, FAKE_RUN, arena, soon(), &state, &err), 0);
 	CHECK(state.undoing && state.locked && !state.committed);
-	CHECK_INT(run_state_mark_durable(node, &world.ctx, MARK_COMMITTED, soon(), &err), 0);
+	CHECK_INT(run_state_mark(node, &world.ctx, MARK_COMMITTED, soon(), &err), 0);
 	CHECK_INT(run_state_read(node, FAKE_RUN, arena, soon(), &state, &err), 0);
 	CHECK(state.committed);
 	fake_world_close(&world);

@@ -161,10 +161,9 @@ static void check_path(const char *path, bool changes, bool removes)
  */
 static void check_words(const char *const args[])
 {
-	static const char *const changing[] = {
-		"rm",    "mv",    "install", "dd",    "cp",   "ln",
-		"chown", "chmod", "chcon",   "rmdir", "find", "sync"
-	};
+	static const char *const changing[] = { "rm",    "mv",    "install", "dd",
+						"cp",    "ln",    "chown",   "chmod",
+						"chcon", "rmdir", "find",    "touch" };
 	bool shell = strcmp(args[0], "sh") == 0 && args[1] && args[2];
 	bool copies = strcmp(args[0], "install") == 0 && strcmp(args[1], "-d") != 0;
 	bool changes = is_script(args, script_decompress);

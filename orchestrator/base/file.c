@@ -90,6 +90,11 @@ int file_sync_dir(const char *path)
 	return directory < 0 || (file_sync(directory) && errno != EINVAL) ? -1 : 0;
 }
 
+int file_write_durably(int fd, const char *path, const void *data, size_t len)
+{
+	return file_write(fd, data, len) || file_sync(fd) || file_sync_dir(path) ? -1 : 0;
+}
+
 int file_make_parents(const char *path, struct err *err)
 {
 	scoped(mem) char *copy = mem_strdup(path);

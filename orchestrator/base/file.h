@@ -41,6 +41,9 @@ int file_sync(int fd);
  */
 int file_sync_dir(const char *path);
 
+/* Writes all `len` bytes to the open file at `path`, and syncs it and its name.  -1 with errno. */
+int file_write_durably(int fd, const char *path, const void *data, size_t len);
+
 /* Creates the missing directories above `path`, with mode 0700, and syncs each.  -1: FILE. */
 int file_make_parents(const char *path, struct err *err);
 

@@ -17,7 +17,7 @@ int init_units_write(const struct schedule *s, const char *directory, struct err
 		/* the user will add the store's credentials to a copy of env */
 		scoped(fd) int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC,
 					 text_ends(path, "/env") ? 0600 : 0644);
-		if (fd < 0 || file_write(fd, at->text, strlen(at->text)))
+		if (fd < 0 || file_write_durably(fd, path, at->text, strlen(at->text)))
 			return err_errno(err, ERR_FILE, "%s", path);
 	}
 	return 0;

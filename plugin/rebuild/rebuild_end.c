@@ -76,8 +76,9 @@ static int write_kubeconfig(struct node *node, struct arena *secret, const char 
 	if (yaml_write(config, &text, err))
 		return -1;
 	scoped(fd) int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	return fd < 0 || file_write(fd, text.data, text.len) ? err_errno(err, ERR_FILE, "%s", path)
-							     : 0;
+	return fd < 0 || file_write_durably(fd, path, text.data, text.len)
+		       ? err_errno(err, ERR_FILE, "%s", path)
+		       : 0;
 }
 
 void rebuild_end(const struct plan *plan, const struct discovery *discovery)

@@ -94,7 +94,7 @@ int save_metrics_write(const struct save_outcome *o, const char *path, struct er
 	keep_old_metrics(buf_str(&old), buf_str(&now), &text);
 	scoped(fd) int fd = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
 	if (fd < 0 || fchmod(fd, 0644) || file_write(fd, buf_str(&text), text.len) ||
-	    rename(part, path))
+	    file_sync(fd) || rename(part, path) || file_sync_dir(path))
 		return err_errno(err, ERR_FILE, "%s", part);
 	return 0;
 }

@@ -3,6 +3,7 @@
 
 #include "base/base64.h"
 #include "base/digest.h"
+#include "base/file.h"
 #include "base/mem.h"
 
 #include <errno.h>
@@ -248,5 +249,8 @@ int ssh_known_add(const char *path, const char *name, bool hashed, const char *k
 		errno = n < 0 ? errno : ENOSPC;
 		return err_errno(err, ERR_CONFIG, "%s", path);
 	}
+	/* EINVAL is the answer of /dev/null, which ssh allows here. */
+	if ((file_sync(fd) || file_sync_dir(path)) && errno != EINVAL)
+		return err_errno(err, ERR_CONFIG, "%s", path);
 	return 0;
 }

@@ -248,6 +248,22 @@ int ssh_sftp_sync(struct ssh_sftp_file *file, bool *done, struct err *err)
 	return err->code ? -1 : 0;
 }
 
+int ssh_sftp_sync_directory(struct ssh_sftp *sftp, const char *path, bool *done, struct err *err)
+{
+	struct err why = ERR_INIT;
+	struct ssh_sftp_file *directory = ssh_sftp_read_open(sftp, path, &why);
+
+	*done = false;
+	if (directory) {
+		ssh_sftp_sync(directory, done, &why);
+		ssh_sftp_file_close(directory);
+	}
+	if (!why.code || why.code == ERR_REMOTE)
+		return 0;
+	*err = why;
+	return -1;
+}
+
 int ssh_sftp_read(struct ssh_sftp_file *file, uint64_t size, char out[SSH_SFTP_CHUNK], size_t *got,
 		  struct err *err)
 {

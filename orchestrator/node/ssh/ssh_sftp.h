@@ -83,6 +83,12 @@ int ssh_sftp_write(struct ssh_sftp_file *file, const void *data, size_t len, str
 int ssh_sftp_sync(struct ssh_sftp_file *file, bool *done, struct err *err);
 
 /*
+ * Syncs the names in a directory.  The protocol has no request for that, but OpenSSH opens a
+ * directory like a file.  0 with *done false: this server does not, or it refuses the sync.
+ */
+int ssh_sftp_sync_directory(struct ssh_sftp *sftp, const char *path, bool *done, struct err *err);
+
+/*
  * Reads the next chunk of a file that should have `size` bytes; *got is 0 at the end.  Of a longer
  * file it reads more than that, but maybe not all.
  */

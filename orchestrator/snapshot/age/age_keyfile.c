@@ -186,7 +186,7 @@ int age_keyfile_create(const char *path, const struct buf *text, struct err *err
 	if (fd < 0)
 		return err_errno(err, ERR_FILE, "%s", path);
 	/* Sync the directory too: losing the key loses every backup encrypted for it. */
-	if (file_write(fd, text->data, text->len) || file_sync(fd) || file_sync_dir(path)) {
+	if (file_write_durably(fd, path, text->data, text->len)) {
 		err_errno(err, ERR_FILE, "%s", path);
 		unlink(path);
 		return -1;

@@ -245,7 +245,7 @@ static int sftp_remove(void *impl, const char *name, struct err *err)
 	if (!sftp)
 		return -1;
 	if (!ssh_sftp_unlink(sftp, path, err))
-		return 0;
+		return sftp_sync_names(store, sftp, ".", err);
 	if (!sftp_is_missing(sftp, err))
 		return sftp_set_error(store, name, err);
 	*err = ERR_INIT;

@@ -41,6 +41,7 @@ struct sftp_store {
 	uint64_t stall_ms;
 	struct sftp_link *link; /* NULL: not connected */
 	bool cleaned;           /* unfinished files of dead runs were removed */
+	bool has_warned;        /* that the server does not sync */
 };
 
 /* Opens a new session with a reference count of 1.  `ms` is the timeout.  NULL: as ssh_open. */
@@ -62,6 +63,13 @@ int sftp_set_error(const struct sftp_store *store, const char *name, struct err 
 
 /* Whether the last call failed because there is no such file. */
 bool sftp_is_missing(struct ssh_sftp *sftp, const struct err *err);
+
+/*
+ * Syncs the names in the store's directory (".") or its parent ("..").  If the server cannot, it
+ * warns once.  -1: as sftp_set_error(), if the connection fails.
+ */
+int sftp_sync_names(struct sftp_store *store, struct ssh_sftp *sftp, const char *directory,
+		    struct err *err);
 
 /* The put functions of struct store_driver. */
 void *sftp_put_begin(void *impl, const char *name, bool replaces, struct err *err);

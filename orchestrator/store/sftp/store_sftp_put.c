@@ -39,6 +39,29 @@ static int check_name_is_free(const struct sftp_put *put, struct err *err)
 	return sftp_is_missing(sftp, err) ? 0 : sftp_set_error(put->store, put->name, err);
 }
 
+/* Some servers store objects, and need no sync.  We cannot tell them from those that do. */
+static void warn_unsynced(struct sftp_store *store)
+{
+	if (!store->has_warned)
+		log_warning("%s: the server does not confirm that files are on its disk, so a "
+			    "power cut there may take the newest",
+			    store->label);
+	store->has_warned = true;
+}
+
+int sftp_sync_names(struct sftp_store *store, struct ssh_sftp *sftp, const char *directory,
+		    struct err *err)
+{
+	scoped(mem) char *path = sftp_path_in(store, directory);
+	bool is_durable;
+
+	if (ssh_sftp_sync_directory(sftp, path, &is_durable, err))
+		return sftp_set_error(store, NULL, err);
+	if (!is_durable)
+		warn_unsynced(store);
+	return 0;
+}
+
 /* Creates the store's directory, but not its parent. */
 static int create_dir(struct sftp_store *store, struct ssh_sftp *sftp, struct err *err)
 {
@@ -53,7 +76,7 @@ static int create_dir(struct sftp_store *store, struct ssh_sftp *sftp, struct er
 		return sftp_set_error(store, NULL, err);
 	if (!ssh_sftp_mkdir(sftp, store->url.path, 0700, err)) {
 		log_at(0, "created %s; if it should already exist, check the path", store->label);
-		return 0;
+		return sftp_sync_names(store, sftp, "..", err);
 	}
 	bool no_parent = sftp_is_missing(sftp, err);
 	sftp_set_error(store, NULL, err);
@@ -263,6 +286,8 @@ static int rename_in_steps(struct sftp_put *put, struct err *err)
 		return -1;
 	if (ssh_sftp_unlink(sftp, put->old, &ignored))
 		log_at(1, "%s: cannot remove %s: %s", put->store->label, name, ignored.text);
+	mem_scoped(&put->old);
+	put->old = NULL; /* nothing is moved back from now on */
 	return 0;
 }
 
@@ -287,14 +312,15 @@ int sftp_put_end(void *arg, struct err *err)
 	if (ssh_sftp_sync(put->file, &durable, err))
 		return write_failed(put, err);
 	if (!durable)
-		log_at(2, "%s: the server cannot sync files to disk (no fsync@openssh.com)",
-		       put->store->label);
+		warn_unsynced(put->store);
 	ssh_sftp_file_close(put->file);
 	put->file = NULL;
 	if (check_size(put, err) ||
 	    (put->replaces ? rename_over(put, err) : rename_to_new(put, err)))
 		return -1;
-	put->done = true;
 	*err = ERR_INIT;
+	if (durable && sftp_sync_names(put->store, put->link->sftp, ".", err))
+		return -1;
+	put->done = true;
 	return 0;
 }

@@ -57,7 +57,7 @@ int report_file_write(const char *path, const struct tree *report, struct err *e
 	if (fd < 0)
 		return err_errno(err, ERR_FILE, "%s", part);
 	if (!file_write(fd, text.data, text.len) && !file_sync(fd) &&
-	    !file_rename_new(AT_FDCWD, part, path))
+	    !file_rename_new(AT_FDCWD, part, path) && !file_sync_dir(path))
 		return 0;
 	err_errno(err, ERR_FILE, "%s", path);
 	unlink(part);

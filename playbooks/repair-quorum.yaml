@@ -1,5 +1,5 @@
 # playbooks/repair-quorum.yaml: makes the member with the newest log a cluster of one, from the data on its own disk.
-# It runs on that member's host, and on those whose API servers use it.  Then repair-node adds the other members.
+# It runs on that member's host, and on those whose API servers use it.  These stay locked until the others have joined.
 apiVersion: etcd-backup/v1
 kind: Playbook
 name: repair-quorum
@@ -64,6 +64,8 @@ steps:
 - do: check-cluster
   on: first apiserver
 - do: drop-tool
+  on: etcd
+- do: join-members           # repair-node.yaml for each, as a part of this run: one that fails is undone alone
   on: etcd
 - do: unlock-nodes
   on: all

@@ -87,7 +87,7 @@ static int note_run(void *arg, const struct journal_story *story, const struct e
 
 	/* a repair of files is only on some of the nodes, and so is its clean */
 	if (bad || !text_same(story->cluster, last->cluster) ||
-	    tree_is_true(story->header, "partial"))
+	    tree_is_true(story->header, "partial") || run_is_part(story->run))
 		return 0;
 	earlier_nodes_of_run(story->header, &members);
 	if (members.count) { /* journals are visited oldest first */

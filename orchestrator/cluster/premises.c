@@ -29,7 +29,7 @@ static int read_ended_runs(struct node *node, struct host_premises *out, struct 
 		return -1;
 	memcpy(out->locked_by, lock.run, RUN_ID_SIZE);
 	for (size_t i = 0; i < count; i++)
-		if (!text_same(out->runs[i], lock.run))
+		if (!run_belongs_to(lock.run, out->runs[i]))
 			memmove(out->runs[out->run_count++], out->runs[i], RUN_ID_SIZE);
 	return 0;
 }

@@ -203,6 +203,17 @@ static int step_before_commit(struct play *play, size_t i, size_t *begun, struct
 	return play_step(play, i, false, NULL, errs, err);
 }
 
+/* A part catches the signals for itself. */
+static int delegate_step(struct play *play, const struct step_type *type, struct err *err)
+{
+	if (!play->delegate || play_skips(play, type) || fleet_cancelled(play->fleet))
+		return 0;
+	fleet_release_signals(play->fleet);
+	if (play->delegate(play->delegate_arg, type, err))
+		return -1;
+	return fleet_catch_signals(play->fleet, stop_at_once, play, err);
+}
+
 /*
  * Plays the steps after the commit.  Nothing is undone here.  A node that fails is left out, and
  * the others go on: their API servers must not stay down because one node has died.  All keep their
@@ -228,6 +239,9 @@ static enum play_outcome play_after_commit(struct play *play, struct err *err)
 		if (step_leaving_out(play, i, false, left_out, &can_continue, &step_err) &&
 		    !first.code)
 			first = step_err;
+		const struct step_type *type = book->steps[i].type;
+		if (type->is_delegated && (first.code || delegate_step(play, type, &first)))
+			break;
 		if (can_continue && i + 1 < book->count && fleet_cancelled(play->fleet)) {
 			if (!first.code) {
 				err_set(&first, ERR_CANCELLED,

@@ -46,6 +46,13 @@ struct play {
 	 */
 	int (*check_locked)(void *arg, struct err *err);
 	void *check_locked_arg;
+	/*
+ * Does the work of a step that `is_delegated`, after the commit.  It is called on the main thread,
+ * while the nodes are locked and signals are not caught.  A resume calls it again.  If it returns
+ * -1, the run stops there, and keeps its locks.  NULL: such steps do nothing.
+ */
+	int (*delegate)(void *arg, const struct step_type *step, struct err *err);
+	void *delegate_arg;
 	uint64_t deadline; /* of the whole run up to the commit; 0: none */
 	bool no_waiting;   /* only end the run: skip the steps that need a cluster that serves */
 	bool done;         /* all steps succeeded: a later play_undo() is cleanup, not failure */

@@ -10,18 +10,11 @@
 
 enum { ATTEMPTS = 3, NOTE_MS = 10 * 1000 };
 
-static int check_holder(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			struct err *err)
-{
-	(void)ctx;
-	return node_check_guard(node, deadline, err);
-}
-
 int play_check_holder(struct play *play, struct err *err)
 {
 	struct err errs[FLEET_MAX], first = ERR_INIT;
 
-	if (!play_each(play, check_holder, deadline_in(NOTE_MS), NULL, errs, NULL, NULL))
+	if (!play_each(play, step_check_holder, deadline_in(NOTE_MS), NULL, errs, NULL, NULL))
 		return 0;
 	play_first_error(play, errs, &first);
 	if (first.code != ERR_TAKEN)

@@ -116,7 +116,14 @@ static int run_first_ahead(struct running *running, const bool only[], struct er
 
 static bool skips_waits(const struct play *play)
 {
-	return play->no_waiting || play->ctx->quorum_lost;
+	return play->no_waiting || play->ctx->quorum_lost || play->ctx->address_lost;
+}
+
+bool play_skips(const struct play *play, const struct step_type *type)
+{
+	if (type->needs_sound_hosts && play_note_error(play->ctx))
+		return true;
+	return type->serves && skips_waits(play);
 }
 
 static int run_on_nodes(struct running *running, const bool done[], struct err errs[])
@@ -147,7 +154,7 @@ int play_step(struct play *play, size_t index, bool undo, const bool done[], str
 
 	for (size_t i = 0; i < fleet_count(play->fleet); i++)
 		errs[i] = ERR_INIT;
-	if (type->serves && skips_waits(play))
+	if (play_skips(play, type))
 		return 0;
 	step.type = type;
 	if (undo && type->everywhere)

@@ -15,6 +15,9 @@
 int play_step(struct play *play, size_t index, bool undo, const bool done[], struct err errs[],
 	      struct err *err);
 
+/* Whether the cluster is in no state for that step, so that play_step() passes over it. */
+bool play_skips(const struct play *play, const struct step_type *type);
+
 /*
  * Calls fn on every node with only[index] (NULL: on all) at once, as fleet_each does.  Every
  * command that it sends to a node first checks there that this process still holds the run; if not,

@@ -118,6 +118,7 @@ static int no_record_error(const struct discovery *discovery, struct earlier_run
 				earlier->run);
 	}
 	err_set(err, ERR_UNSAFE, "no node knows run %s", earlier->run);
+	err_because(err, CAUSE_MISSING);
 	return err_hint(err, "to list the runs: kubectl etcd-backup runs");
 }
 

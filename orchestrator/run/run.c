@@ -21,14 +21,15 @@ static const struct run_type types[] = {
 	{ "rebuild", .on_blank_hosts = true, .done = "rebuilt",
 	  .undone = "the hosts are blank again",
 	  .next = "Save a new snapshot now: the saved files name the old hosts." },
-	{ "repair-quorum", .done = "brought the quorum back with",
+	{ "repair-quorum", .done = "brought the quorum back from",
 	  .undone = "the member has its old data.  If this repair fails again, restore --at last "
 		    "checks every page, and can start from a snapshot" },
 	{ "repair-node", REPLACES, .undone = "the node is not replaced" },
 	{ "repair-blank", REPLACES, .on_blank_hosts = true, .undone = "the host is blank again" },
 	{ "repair-files", .spares_cluster = true, .done = "put back the files of" },
-	{ "repair-address", .steps_of = "repair-files", .spares_cluster = true,
-	  .done = "put the new addresses into the files of" },
+	{ "repair-address", .spares_cluster = true,
+	  .done = "put the new addresses into the files of",
+	  .unready = "The cluster does not work yet: kubectl etcd-backup status shows why." },
 	{ "repair-certs", .spares_cluster = true, .done = "renewed the certificates of",
 	  .next = "If your own kubeconfig is a copy of admin.conf, it has the old certificate: "
 		  "copy /etc/kubernetes/admin.conf from one of these nodes again." },
@@ -74,6 +75,14 @@ void run_name_new(struct play_ctx *ctx)
 	/* 2026-11-21T10:41:07Z -> 20261121t104107-7f3a */
 	snprintf(ctx->run, sizeof(ctx->run), "%.4s%.2s%.2st%.2s%.2s%.2s-%.4s", when, when + 5,
 		 when + 8, when + 11, when + 14, when + 17, ctx->token + strlen(ctx->token) - 4);
+}
+
+void run_name_new_in(struct play_ctx *ctx, const char *whole)
+{
+	run_name_new(ctx);
+	if (whole)
+		snprintf(ctx->run, sizeof(ctx->run), "%s-%.4s", whole,
+			 ctx->token + strlen(ctx->token) - 4);
 }
 
 const char *run_operator(struct arena *arena)

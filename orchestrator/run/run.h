@@ -35,6 +35,8 @@ const struct run_type *run_type_find(const char *playbook);
 
 /* A fresh run id, token and holder. */
 void run_name_new(struct play_ctx *ctx);
+/* The same for a part of the run `whole`, see run_is_part(); NULL: it is no part. */
+void run_name_new_in(struct play_ctx *ctx, const char *whole);
 /* Sets only a random --initial-cluster-token, for a run that needs no name. */
 void run_token_new(struct play_ctx *ctx);
 /* A fresh name for this process as the holder of a run. */

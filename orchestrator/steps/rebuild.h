@@ -74,7 +74,3 @@ int run_lacks_files(struct err *err);
 
 /* Whether this can be the API's URL.  It becomes a part of commands, which people paste, too. */
 bool rebuild_server_is_plain(const char *url);
-
-/* The step update-server with these notes, of which it needs `old` and `serverMoved`. */
-int rebuild_update_server(struct node *node, const struct play_ctx *ctx, const struct tree *notes,
-			  uint64_t deadline, struct err *err);

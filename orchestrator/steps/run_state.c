@@ -26,6 +26,24 @@ bool is_run_name(const char *name)
 	return len && len < RUN_ID_SIZE && !name[len] && *name != '-';
 }
 
+enum { WHOLE_LENGTH = sizeof("20261121t104107-7f3a") - 1 };
+
+bool run_is_part(const char *run)
+{
+	return strlen(run) > WHOLE_LENGTH && run[WHOLE_LENGTH] == '-';
+}
+
+const char *run_whole(const char *run, char out[RUN_ID_SIZE])
+{
+	snprintf(out, RUN_ID_SIZE, "%.*s", run_is_part(run) ? WHOLE_LENGTH : RUN_ID_SIZE - 1, run);
+	return out;
+}
+
+bool run_belongs_to(const char *run, const char *whole)
+{
+	return text_same(run, whole) || text_same(RUN_WHOLE(run), whole);
+}
+
 enum field_kind { FIELD_TEXT, FIELD_NUMBER, FIELD_NUMBER_32, FIELD_ID, FIELD_BOOL, FIELD_TREE };
 
 #define FIELD(key, kind, name)                                     \
@@ -66,6 +84,7 @@ static const struct field {
 	FIELD("catchUpClusterID", ID, catch_up_timeline),
 	FIELD("join", TREE, join),
 	FIELD("survivor", TREE, survivor),
+	FIELD("moves", TREE, moves),
 	FIELD("alone", BOOL, alone),
 	FIELD("partial", BOOL, partial),
 	FIELD("newFiles", BOOL, new_files),
@@ -295,7 +314,7 @@ int run_state_read(struct node *node, const char *run, struct arena *arena, uint
 	if (run_state_read_lock(node, deadline, &lock, err) ||
 	    probe_exist(node, argv(directory, path), 2, deadline, there, err))
 		return -1;
-	out->locked = strcmp(lock.run, run) == 0;
+	out->locked = run_belongs_to(lock.run, run);
 	out->begun = there[0];
 	if (!there[1])
 		return 0;

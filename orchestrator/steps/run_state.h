@@ -37,7 +37,7 @@ const char *phase_text(enum run_phase phase); /* "etcd stopped" */
 struct run_state {
 	bool found;     /* the run's directory is there, with a state.json */
 	bool begun;     /* the directory is there; without a state.json the run did nothing else */
-	bool locked;    /* the run holds the node's lock */
+	bool locked;    /* the run, or a part of it, holds the node's lock */
 	bool undoing;   /* an undo has begun */
 	bool committed; /* the run has passed its commit */
 	enum run_phase phase;
@@ -130,6 +130,18 @@ int run_state_find_manifest(struct node *node, const char *pod, uint64_t deadlin
 
 /* Whether this can be the name of a run.  Check it before it becomes part of a path. */
 bool is_run_name(const char *name);
+
+/*
+ * A run may play other playbooks as its parts, each with a plan of its own: repair quorum has one
+ * for each member that joins.  A part is called WHOLE-SUFFIX, works under the lock of the whole,
+ * and is listed, resumed and cleaned with it.
+ */
+bool run_is_part(const char *run);
+/* Whether `run` is `whole`, or one of its parts. */
+bool run_belongs_to(const char *run, const char *whole);
+/* The name by which the user knows a run or a part.  It lives until the block ends. */
+#define RUN_WHOLE(run) run_whole(run, (char[RUN_ID_SIZE]){ "" })
+const char *run_whole(const char *run, char out[RUN_ID_SIZE]);
 
 /* The name of a host in a record.  That of a member does not depend on what --nodes calls it. */
 static inline const char *run_state_host_key(const struct cluster *cluster, size_t host)

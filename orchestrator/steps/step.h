@@ -17,7 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { RUN_ID_SIZE = 24, TOKEN_SIZE = 64, HOLDER_SIZE = 33 };
+enum { RUN_ID_SIZE = 28, TOKEN_SIZE = 64, HOLDER_SIZE = 33 };
 
 /* No real cluster reaches this.  A node that claims more must not make the revision overflow. */
 #define REVISION_MAX ((uint64_t)1 << 53)
@@ -172,6 +172,11 @@ struct play_ctx {
 	 * them) and `others` (the client URLs of the other members, by node).
 	 */
 	const struct tree *survivor;
+	/*
+ * The hosts have new addresses; NULL: no.  A map of `old`, `server` and `serverMoved`, as in
+ * rebuild_notes_read(), and of `restoreOn`: all hosts, if the members cannot find each other.
+ */
+	const struct tree *moves;
 	bool alone;   /* the run has one host, and the cluster's other hosts know nothing of it */
 	bool partial; /* it is on only some hosts, which may lack manifests or have another CA */
 	const struct tree *ignored_checks; /* a map with a key for each; NULL: none */
@@ -191,6 +196,8 @@ struct play_ctx {
 	void *plan; /* the argument of both functions */
 	/* too many members are lost for a quorum: skip every step that waits for etcd */
 	bool quorum_lost;
+	/* A host has lost its address since the run began, so the same steps are skipped. */
+	bool address_lost;
 	bool cluster_down; /* etcd had no quorum when this process began: see discover_is_down() */
 	uint64_t checked_at; /* when play_checks() last passed; monotonic ms; 0: never */
 	bool undoing;        /* the step that runs is an undo */
@@ -221,6 +228,9 @@ struct step_type {
 	bool (*needs_turns)(const struct play_ctx *ctx);
 	/* needs a serving cluster: skipped when ctx->quorum_lost, or play.no_waiting */
 	bool serves;
+	bool needs_sound_hosts; /* it is skipped if a host has an `error` */
+	/* Its work is on hosts outside the run, or needs a new plan: see play.delegate. */
+	bool is_delegated;
 	/*
 	 * The undo of an `on: first` step runs on all nodes: an earlier process may have had
 	 * another first node.
@@ -273,10 +283,10 @@ int evaluate_check_nodes(const struct play_ctx *, struct err *);
 step_fn step_note_health, step_compare_health;
 
 /* step_lock.c */
-step_fn step_lock_nodes, step_unlock_nodes, step_unlock_blank, step_drop_run;
+step_fn step_lock_nodes, step_check_holder, step_unlock_nodes, step_unlock_blank, step_drop_run;
 /*
- * *ours: this run holds the node's lock; else nobody does.  -1: UNSAFE, when another run holds it;
- * the text says who, since when, and how far that run is.
+ * *ours: this run holds the node's lock; else nobody does, or the run of which it is a part.
+ * -1: UNSAFE, when another run holds it; the text says who, since when, and how far that run is.
  */
 int probe_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline, bool *ours,
 	       struct err *err);
@@ -384,7 +394,7 @@ step_fn step_lock_blank, step_put_files, step_drop_files, step_set_up_node, step
 	step_mark_stopped, step_start_other_pods, step_finish_kubelet;
 /* step_repair.c; the first is in step_check.c */
 step_fn step_check_repair, step_put_repair, step_make_certs, step_restart_down,
-	step_restart_in_turn, step_check_repaired;
+	step_restart_in_turn, step_check_repaired, step_update_peer_url;
 /* step_adopt.c */
-step_fn step_update_server, step_adopt_node, step_register_node, step_drop_old_nodes,
-	step_check_endpoint;
+step_fn step_update_server, step_publish_moves, step_adopt_node, step_register_node,
+	step_drop_old_nodes, step_check_endpoint;

@@ -135,10 +135,13 @@ static int update_server(const struct talk *t, struct err *err)
 	return change(t, SYSTEM "/pods?labelSelector=k8s-app%3Dkube-proxy", NULL, err);
 }
 
-int rebuild_update_server(struct node *node, const struct play_ctx *ctx, const struct tree *notes,
-			  uint64_t deadline, struct err *err)
+/* The wait fails as an API server that is not ready, for which a resume gives the locks back. */
+int step_publish_moves(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		       struct err *err)
 {
-	return keep_trying_with(node, ctx, notes, update_server, deadline, err);
+	if (step_wait_apiserver(node, ctx, deadline, err))
+		return -1;
+	return keep_trying_with(node, ctx, ctx->moves, update_server, deadline, err);
 }
 
 int step_update_server(struct node *node, const struct play_ctx *ctx, uint64_t deadline,

@@ -4,6 +4,9 @@
 #include "steps/run_state.h"
 #include "steps/step.h"
 
+/* In the directory of a part: the lock that it has borrowed from its whole. */
+#define BORROWED_LOCK "borrowed-lock"
+
 int probe_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline, bool *ours,
 	       struct err *err)
 {
@@ -15,7 +18,7 @@ int probe_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 	if (run_state_read_lock(node, deadline, &lock, err))
 		return -1;
 	*ours = lock.run[0] && strcmp(lock.run, ctx->run) == 0;
-	if (!lock.run[0] || *ours)
+	if (!lock.run[0] || run_belongs_to(ctx->run, lock.run))
 		return 0;
 	const char *phase = "progress unknown";
 	if (!run_state_read(node, lock.run, arena, deadline, &other, NO_ERR) && other.found)
@@ -37,6 +40,32 @@ static int make_run_directory(struct node *node, const struct play_ctx *ctx, uin
 			deadline, NULL, err);
 }
 
+/* The lock changes hands by a rename, so no other run can get in between. */
+static int borrow_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		       struct err *err)
+{
+	const char *borrowed = RUN_PATH(ctx->run, BORROWED_LOCK);
+
+	if (node_run(node, argv("rm", "-f", borrowed), deadline, NULL, err) ||
+	    node_run(node, argv("ln", "-T", LOCK_FILE, borrowed), deadline, NULL, err))
+		return -1;
+	return node_run(node, argv("mv", "-T", RUN_PATH(ctx->run, "lock"), LOCK_FILE), deadline,
+			NULL, err);
+}
+
+static int release_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			struct err *err)
+{
+	const char *borrowed = RUN_PATH(ctx->run, BORROWED_LOCK);
+	bool is_borrowed = false;
+
+	if (run_is_part(ctx->run) && node_exists(node, borrowed, deadline, &is_borrowed, err))
+		return -1;
+	if (is_borrowed)
+		return node_run(node, argv("mv", "-T", borrowed, LOCK_FILE), deadline, NULL, err);
+	return node_run(node, argv("rm", "-f", LOCK_FILE), deadline, NULL, err);
+}
+
 static int link_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
@@ -51,6 +80,8 @@ static int link_lock(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	    node_try(node, argv("ln", "-T", text_path, LOCK_FILE), deadline, NULL, &status, err) ||
 	    probe_lock(node, ctx, deadline, &ours, err))
 		return -1;
+	if (!ours && run_is_part(ctx->run))
+		return borrow_lock(node, ctx, deadline, err);
 	return ours ? 0 : err_set(err, ERR_REMOTE, "cannot take the lock: ln: exit %d", status);
 }
 
@@ -75,6 +106,13 @@ int step_lock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	    run_state_write(node, ctx, deadline, err) || link_lock(node, ctx, deadline, err))
 		return -1;
 	return 0;
+}
+
+int step_check_holder(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		      struct err *err)
+{
+	(void)ctx;
+	return node_check_guard(node, deadline, err);
 }
 
 /* The marks may not tell: a service is stopped before it gets its mark. */
@@ -115,7 +153,7 @@ int step_unlock_blank(struct node *node, const struct play_ctx *ctx, uint64_t de
 		return ctx->undoing && err->code == ERR_UNSAFE
 			       ? remove_run_dir(node, ctx, deadline, err)
 			       : -1;
-	if (ours && node_run(node, argv("rm", "-f", LOCK_FILE), deadline, NULL, err))
+	if (ours && release_lock(node, ctx, deadline, err))
 		return -1;
 	return ctx->undoing ? remove_run_dir(node, ctx, deadline, err) : 0;
 }

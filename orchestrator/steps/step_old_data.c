@@ -26,16 +26,16 @@ static void left_dirs_scoped(struct left_dirs *left)
 		mem_scoped(&left->paths[i]);
 }
 
-static struct left_dirs left_dirs(const struct play_ctx *ctx, const struct member *member)
+static struct left_dirs left_dirs(const char *run, const struct member *member)
 {
 	const char *data = member ? member->data_dir : RUNS; /* which has no such directories */
 	const char *wal = member && member->wal_dir ? member->wal_dir : data;
 
-	return (struct left_dirs){ { [OLD] = path_beside(ctx->target_run, data, "before", NULL),
-				     [OLD_WAL] = path_beside(ctx->target_run, wal, "before", NULL),
-				     [STRAY] = path_beside(ctx->target_run, data, "stray", NULL),
-				     [STRAY_WAL] = path_beside(ctx->target_run, wal, "stray", NULL),
-				     [RUN] = service_path(ctx->target_run, NULL) } };
+	return (struct left_dirs){ { [OLD] = path_beside(run, data, "before", NULL),
+				     [OLD_WAL] = path_beside(run, wal, "before", NULL),
+				     [STRAY] = path_beside(run, data, "stray", NULL),
+				     [STRAY_WAL] = path_beside(run, wal, "stray", NULL),
+				     [RUN] = service_path(run, NULL) } };
 }
 
 /* Runs a command that prints a number first. */
@@ -50,16 +50,37 @@ static int ask_number(struct node *node, const char *const args[], uint64_t dead
 	return 0;
 }
 
-/* Sets the node's old_data_bytes and old_data_time. */
-static int measure_old_data(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			    struct err *err)
+typedef int kept_fn(struct node *node, struct play_node *self, const char *run, uint64_t deadline,
+		    struct err *err);
+
+/* The target comes after its parts: as long as it is there, the user can name it. */
+static int each_kept(struct node *node, const struct play_ctx *ctx, kept_fn *fn, uint64_t deadline,
+		     struct err *err)
 {
+	enum { LISTED_MAX = 1024 };
 	struct play_node *self = play_node(ctx, node);
-	scoped(left_dirs) struct left_dirs left = left_dirs(ctx, self->member);
+	char runs[LISTED_MAX][RUN_ID_SIZE];
+	size_t count, older;
+
+	if (run_state_list_runs(node, deadline, runs, LISTED_MAX, &count, &older, err))
+		return -1;
+	for (size_t i = 0; i < count; i++) {
+		const bool is_its_part =
+			run_is_part(runs[i]) && text_same(RUN_WHOLE(runs[i]), ctx->target_run);
+		if (is_its_part && fn(node, self, runs[i], deadline, err))
+			return -1;
+	}
+	return fn(node, self, ctx->target_run, deadline, err);
+}
+
+/* Adds to the node's old_data_bytes, and sets its old_data_time. */
+static int measure_old_data(struct node *node, struct play_node *self, const char *run,
+			    uint64_t deadline, struct err *err)
+{
+	scoped(left_dirs) struct left_dirs left = left_dirs(run, self->member);
 	const char *const *directories = (const char *const *)left.paths;
 	bool there[DIRS] = { false };
 
-	self->old_data_bytes = self->old_data_time = 0;
 	if (probe_exist(node, directories, DIRS, deadline, there, err))
 		return -1;
 	if (!self->member || !self->member->wal_dir) /* they are the same directories */
@@ -101,7 +122,11 @@ static int check_finished(struct node *node, const struct play_ctx *ctx, uint64_
 int step_measure_old_data(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)
 {
-	if (check_finished(node, ctx, deadline, err) || measure_old_data(node, ctx, deadline, err))
+	struct play_node *self = play_node(ctx, node);
+
+	self->old_data_bytes = self->old_data_time = 0;
+	if (check_finished(node, ctx, deadline, err) ||
+	    each_kept(node, ctx, measure_old_data, deadline, err))
 		return -1;
 	return probe_safe_member(node, play_node(ctx, node)->member, deadline, err);
 }
@@ -110,7 +135,7 @@ int step_check_old_data(struct node *node, const struct play_ctx *ctx, uint64_t 
 			struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
-	scoped(left_dirs) struct left_dirs left = left_dirs(ctx, self->member);
+	scoped(left_dirs) struct left_dirs left = left_dirs(ctx->target_run, self->member);
 	scoped(mem) char *wal =
 		path_wal(left.paths[OLD], self->member->wal_dir ? left.paths[OLD_WAL] : NULL);
 	bool is_there;
@@ -149,13 +174,22 @@ int evaluate_check_old_data(const struct play_ctx *ctx, struct err *err)
 	return 0;
 }
 
+/* The run's directory goes last, and may be on another disk: it is what tells of the data. */
+static int drop_old_data(struct node *node, struct play_node *self, const char *run,
+			 uint64_t deadline, struct err *err)
+{
+	scoped(left_dirs) struct left_dirs left = left_dirs(run, self->member);
+
+	if (node_run(node,
+		     argv("rm", "-rf", "--", left.paths[OLD], left.paths[OLD_WAL],
+			  left.paths[STRAY], left.paths[STRAY_WAL]),
+		     deadline, NULL, err))
+		return -1;
+	return node_run(node, argv("rm", "-rf", "--", left.paths[RUN]), deadline, NULL, err);
+}
+
 int step_drop_old_data(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
 {
-	scoped(left_dirs) struct left_dirs left = left_dirs(ctx, play_node(ctx, node)->member);
-
-	return node_run(node,
-			argv("rm", "-rf", "--", left.paths[OLD], left.paths[OLD_WAL],
-			     left.paths[STRAY], left.paths[STRAY_WAL], left.paths[RUN]),
-			deadline, NULL, err);
+	return each_kept(node, ctx, drop_old_data, deadline, err);
 }

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/yaml.h"
 #include "etcd/etcd_api.h"
+#include "etcd/membership.h"
 #include "node/scripts.h"
 #include "service/park_manifest.h"
 #include "steps/kubeadm.h"
@@ -469,4 +470,27 @@ int step_check_repaired(struct node *node, const struct play_ctx *ctx, uint64_t 
 	if (!notes || play_note_error(ctx) || tree_is_true(notes, "noQuorum"))
 		return notes ? 0 : -1;
 	return step_check_cluster(node, ctx, deadline, err);
+}
+
+/* A member that has moved dials the others, and so has a leader before they know where it is. */
+int step_update_peer_url(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			 struct err *err)
+{
+	const struct service etcd = play_etcd(node, ctx);
+	const struct member *member = etcd.member;
+	struct etcd_members all;
+
+	if (wait_leader(&etcd, err))
+		return -1;
+	*err = ERR_INIT;
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(node, member, deadline, err);
+	if (!client || membership_list(client, deadline, &all, err) ||
+	    node_check_guard(node, deadline, err))
+		return -1;
+	for (const struct etcd_member *m = all.list; m < all.list + all.count; m++)
+		if (text_same(m->name, member->name) &&
+		    !cluster_same_urls(m->peer_urls, member->peer_url))
+			return membership_update(client, m->id, member->peer_url, deadline, err);
+	return 0;
 }

@@ -211,7 +211,8 @@ static int start_service(const struct service *s, const struct play_ctx *ctx, ui
 			     deadline, NULL, err) ||
 		    s->driver->start(s, deadline, err))
 			return -1;
-		return marks.served && !ctx->quorum_lost ? wait_serves_again(s, deadline, err) : 0;
+		const bool can_serve = !ctx->quorum_lost && !ctx->address_lost;
+		return marks.served && can_serve ? wait_serves_again(s, deadline, err) : 0;
 	}
 	scoped(mem) char *wal =
 		s->member ? path_wal(s->member->data_dir, s->member->wal_dir) : NULL;

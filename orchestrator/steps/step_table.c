@@ -21,6 +21,16 @@ static bool has_alarms(const struct play_ctx *ctx)
 	return ctx->snapshot_alarms && !ctx->keep_alarms;
 }
 
+static bool has_other_members(const struct play_ctx *ctx)
+{
+	return tree_first(ctx->survivor, "others");
+}
+
+static bool members_are_apart(const struct play_ctx *ctx)
+{
+	return tree_string(ctx->moves, "restoreOn");
+}
+
 const struct step_type step_types[] = {
 	{ "check-nodes", NULL, "checking locks, directories, space, tools and manifests",
 	  STEP_READS, SECONDS(60), SECONDS(600), .run = step_check_nodes,
@@ -229,6 +239,22 @@ const struct step_type step_types[] = {
 	  SECONDS(600), .run = step_drop_member },
 	{ "wait-survivor", NULL, "waiting until the member leads, and has its last revision",
 	  STEP_READS, SECONDS(180), SECONDS(1800), .run = step_wait_survivor },
+	{ "join-members", NULL, "letting the other members join, one at a time", STEP_CHANGES,
+	  SECONDS(30), SECONDS(120), .run = step_check_holder, .is_delegated = true, .serves = true,
+	  .has_work = has_other_members },
+	{ "restore-members", NULL,
+	  "giving the members a list with their new addresses, by a restore", STEP_CHANGES,
+	  SECONDS(30), SECONDS(120), .run = step_check_holder, .is_delegated = true, .serves = true,
+	  .needs_sound_hosts = true, .has_work = members_are_apart },
+	{ "update-peer-url", NULL, "telling etcd the member's address", STEP_CHANGES, SECONDS(90),
+	  SECONDS(600), .run = step_update_peer_url, .serves = true, .needs_sound_hosts = true },
+	{ "publish-moves", NULL,
+	  "replacing any old addresses in kube-proxy, cluster-info and kubeadm-config",
+	  STEP_CHANGES, SECONDS(90), SECONDS(600), .run = step_publish_moves, .serves = true,
+	  .needs_sound_hosts = true },
+	{ "update-workers", NULL, "pointing the kubelets of --workers to the API", STEP_CHANGES,
+	  SECONDS(30), SECONDS(120), .run = step_check_holder, .is_delegated = true, .serves = true,
+	  .needs_sound_hosts = true, .minor = true },
 	{ .name = NULL },
 };
 

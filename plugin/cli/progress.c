@@ -22,19 +22,32 @@ void progress_line(const struct progress *progress, const char *fmt, ...)
 	print_log(LOG_PROGRESS, line);
 }
 
-/* Whether the step that has just begun has work to do, of which the user has not been told. */
-static bool is_news(const struct progress *p)
+static bool was_told(const struct progress *p, size_t host)
 {
 	const struct progress_step *now = &p->steps[p->count - 1];
-	bool has_host = !p->ctx;
 
-	for (size_t i = 0; p->ctx && i < cluster_host_count(p->ctx->cluster); i++)
-		has_host |= !now->node_skipped[i];
 	for (const struct progress_step *before = p->steps; before < now; before++)
-		if (before->type == now->type && before->undo == now->undo)
-			return false;
-	return has_host && !now->type->minor &&
-	       (!p->ctx || !now->type->has_work || now->type->has_work(p->ctx));
+		if (before->type == now->type && before->undo == now->undo &&
+		    !before->node_skipped[host])
+			return true;
+	return false;
+}
+
+/* Names the step that has just begun, and the hosts on which it has work that is news to the user. */
+static void tell_step(const struct progress *p)
+{
+	const struct progress_step *now = &p->steps[p->count - 1];
+	const char *prefix = now->undo && !p->cleaning_up ? "undoing: " : "";
+	scoped(buf) struct buf hosts = BUF_INIT(4096);
+
+	if (!p->ctx || now->type->minor || (now->type->has_work && !now->type->has_work(p->ctx)))
+		return;
+	for (size_t i = 0; i < cluster_host_count(p->ctx->cluster); i++)
+		if (!now->node_skipped[i] && !p->ctx->nodes[i].left_out && !was_told(p, i))
+			buf_addf(&hosts, "%s%s", hosts.len ? ", " : "",
+				 cluster_host(p->ctx->cluster, i).name);
+	if (hosts.len)
+		progress_line(p, "%s%s (%s)", prefix, now->type->about, buf_str(&hosts));
 }
 
 static void step_begins(void *arg, size_t number, size_t of, const struct playbook_step *step,
@@ -52,9 +65,8 @@ static void step_begins(void *arg, size_t number, size_t of, const struct playbo
 	p->of = of;
 	p->timeout_ms = step->timeout_ms;
 	log_at(1, "%s %zu/%zu %s", undo ? "undo" : "step", number, of, step->type->name);
-	if (!p->drawn_by && is_news(p))
-		progress_line(p, "%s%s", undo && !p->cleaning_up ? "undoing: " : "",
-			      step->type->about);
+	if (!p->drawn_by)
+		tell_step(p);
 }
 
 static void node_ended(void *arg, const struct playbook_step *step, const struct node *node,

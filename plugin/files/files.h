@@ -46,12 +46,8 @@ void files_release(struct files *files);
  */
 int files_plan(const struct files_settings *settings, struct files *out, struct err *err);
 
-/*
- * Parts of repair address, in files_address.c.  The first sets files->moves, changes the files, and
- * keeps in the plan what the second needs to update etcd's peer URLs and the ConfigMaps.
- */
+/* For repair address: sets files->moves and the plan's `moves`, and changes the planned files. */
 int files_plan_moves(struct files *files, struct err *err);
-int files_publish_moves(const struct plan *plan, const struct discovery *view, struct err *err);
 
 /* Prints the plan to stderr. */
 void files_show(const struct files_settings *settings, const struct files *files, bool wide);

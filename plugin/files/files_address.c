@@ -3,7 +3,6 @@
 
 #include "cluster/etcd_versions.h"
 #include "cluster/member_state.h"
-#include "etcd/membership.h"
 #include "pki/collect.h"
 #include "steps/rebuild.h"
 
@@ -45,12 +44,11 @@ static const char *find_server(const struct file_facts *facts)
 	return tree_string(tree_get(tree_first(config, "clusters"), "cluster"), "server");
 }
 
-/* The plan's own keys are those of rebuild_notes_read(). */
 int files_plan_moves(struct files *f, struct err *err)
 {
 	const struct discovery *d = &f->discovery;
 	struct arena *arena = f->plan.arena;
-	struct tree *own = tree_map(arena), *old = tree_list(arena);
+	struct tree *moves = tree_map(arena), *old = tree_list(arena);
 	const char *before = find_server(f->facts);
 	bool has_quorum = d->cluster.count == 1;
 
@@ -68,41 +66,17 @@ int files_plan_moves(struct files *f, struct err *err)
 		tree_set_string(arena, old->last, "now", f->moves[i].to);
 		f->repairs[i].no_quorum = !has_quorum;
 	}
-	tree_set(arena, own, "old", old);
-	tree_set_string(arena, own, "server", server);
-	tree_set_bool(arena, own, "serverMoved", !text_same(before, server));
-	tree_set(arena, own, "nodes", known_cluster_list(d, arena));
+	tree_set(arena, moves, "old", old);
+	tree_set_string(arena, moves, "server", server);
+	tree_set_bool(arena, moves, "serverMoved", !text_same(before, server));
+	plan_keep(&f->plan, "nodes", known_cluster_list(d, arena));
 	if (!has_quorum)
-		tree_set_string(arena, own, "restoreOn", cluster_hosts_text(&d->cluster, 0, arena));
-	f->plan.own = own;
+		tree_set_string(arena, moves, "restoreOn",
+				cluster_hosts_text(&d->cluster, 0, arena));
+	f->plan.ctx.moves = moves;
+	/* What the workers are told must not come from a node, so the journal has it, too. */
+	plan_keep(&f->plan, "server", tree_get(moves, "server"));
+	plan_keep(&f->plan, "serverMoved", tree_get(moves, "serverMoved"));
 	/* That restore must not be refused when the files have been changed already. */
 	return has_quorum ? 0 : etcd_versions_check_writable(d, NULL, err);
-}
-
-/* A member that has moved dials the others, and so has a leader before they know where it is. */
-static int update_peer_url(struct node *node, const struct member *member, struct err *err)
-{
-	const uint64_t deadline = deadline_in(ASK_MS);
-	scoped(etcd_client) struct etcd_client *client =
-		etcd_client_new(node, member, deadline, err);
-	struct etcd_members all;
-
-	if (!client || membership_list(client, deadline, &all, err))
-		return -1;
-	for (const struct etcd_member *m = all.list; m < all.list + all.count; m++)
-		if (text_same(m->name, member->name) &&
-		    !cluster_same_urls(m->peer_urls, member->peer_url))
-			return membership_update(client, m->id, member->peer_url, deadline, err);
-	return 0;
-}
-
-int files_publish_moves(const struct plan *plan, const struct discovery *view, struct err *err)
-{
-	for (size_t i = 0; i < cluster_host_count(plan->ctx.cluster); i++) {
-		struct node *node = fleet_node(view->fleet, i);
-		if (plan->nodes[i].member && update_peer_url(node, plan->nodes[i].member, err))
-			return err_in(err, "%s: cannot update its peer URL", node->name);
-	}
-	return rebuild_update_server(fleet_node(view->fleet, 0), &plan->ctx, plan->own,
-				     deadline_in(ASK_MS), err);
 }

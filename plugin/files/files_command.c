@@ -9,6 +9,7 @@
 #include "plugin/restore/plan_document.h"
 #include "plugin/restore/restart_kubelets.h"
 #include "plugin/run/find_run.h"
+#include "plugin/run/parts.h"
 
 static struct files_settings read_settings(const struct options *opts)
 {
@@ -109,32 +110,49 @@ const struct operation files_operation = { plan_files,
 					   .finish = finish_files };
 
 /* Without a quorum, only a restore can change the list of members. */
-static int finish_address(struct operation_ctx *c, struct err *err)
+static int restore_members(struct operation_ctx *c, struct err *err)
 {
-	struct options restore = *c->opts;
+	scoped(discovery) struct discovery now = { .arena = NULL };
+	const struct found_run *run;
+	struct options restore;
 
-	restore.command = "restore";
-	restore.args[0] = NULL;
-	restore.at = "last";
-	restore.discover.nodes = tree_string(c->plan->own, "restoreOn");
-	for (size_t i = 0; i < c->view->cluster.count; i++) /* A resume may find it done. */
-		if (member_serves(&c->view->hosts[i]))
-			restore.discover.nodes = NULL;
-	restore.run.defers_archive = true;
-	options_link(&restore)->save.keys =
-		c->opts->snapshot.keys; /* a pipe can be read only once */
-	restore.snapshot.keys = restore.save.keys;
-	if ((restore.discover.nodes && restore_run(&restore, NULL, err)) ||
-	    files_publish_moves(c->plan, c->view, err))
-		return err_status(ERR_ALARM);
+	parts_options(c->opts, &c->plan->ctx, (struct part_command){ "restore", .at = "last" },
+		      c->plan->arena, &restore);
+	if (!restore.discover.nodes)
+		return 0;
+	if (parts_find(&restore, &now, &run, err))
+		return -1;
+	bool is_done = run->has_finished_part;
+	for (size_t i = 0; i < now.cluster.count; i++)
+		is_done |= member_serves(&now.hosts[i]);
+	if (is_done)
+		return 0;
+
+	const int status = restore_run(&restore, NULL, err);
+	if (status && parts_was_cut_off(status, err->code)) {
+		err->code =
+			ERR_REMOTE; /* KUBE or ETCD would end the run while its part has the lock */
+		return -1;
+	}
+	if (status)
+		c->plan->nodes[0].error = *err;
+	*err = ERR_INIT;
+	return 0;
+}
+
+static int delegate_address(struct operation_ctx *c, const struct step_type *step, struct err *err)
+{
+	if (text_same(step->name, "restore-members"))
+		return restore_members(c, err);
 	rebuild_end(c->plan, c->view);
-	return finish_files(c, err);
+	return 0;
 }
 
 const struct operation address_operation = { .reopen = reopen_files,
+					     .delegate = delegate_address,
 					     .result = files_result,
 					     .end = files_end,
-					     .finish = finish_address,
+					     .finish = finish_files,
 					     .must_finish = true };
 
 static int cmd_files(const struct options *opts, struct err *err)

@@ -84,7 +84,7 @@ void files_show(const struct files_settings *settings, const struct files *f, bo
 		print_plan_line("one by one", "%s", f->in_turn);
 	if (f->breaks_quorum)
 		print_plan_line("downtime", "etcd may have no quorum while a member restarts");
-	if (tree_get(f->plan.own, "restoreOn"))
+	if (tree_get(f->plan.ctx.moves, "restoreOn"))
 		print_plan_line("then",
 				"restore --at last, because the members cannot find each other");
 	if (settings->moves)

@@ -86,10 +86,13 @@ void rebuild_end(const struct plan *plan, const struct discovery *discovery)
 	struct node *first = fleet_node(discovery->fleet, 0);
 	struct err err = ERR_INIT;
 	/* the node's notes only serve to tell the user: it must not name hosts to log in to */
-	const struct tree *notes = plan->own ? plan->own
-					     : rebuild_notes_read(first, plan->ctx.run, plan->arena,
-								  deadline_in(ASK_MS), &err);
+	const struct tree *notes = plan->own;
 
+	if (!notes && rebuild_server_is_plain(tree_string(plan->ctx.moves, "server")))
+		notes = plan->ctx.moves;
+	if (!notes)
+		notes = rebuild_notes_read(first, plan->ctx.run, plan->arena, deadline_in(ASK_MS),
+					   &err);
 	if (notes)
 		update_workers(notes, tree_string(plan->own, "workers"), discovery);
 	else

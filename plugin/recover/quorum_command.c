@@ -1,12 +1,15 @@
 /*
  * repair quorum: the member with the newest log serves alone first, and then the others join it.
- * The diagnosis chooses that member.  Its restart is one run, and each join is another, so that a
- * member that cannot join never takes the API down again.
+ * The diagnosis chooses that member.  Each join is a part of the run that is undone by itself, so
+ * that a member that cannot join never takes the API down again.
  */
 #include "plugin/cli/options.h"
 #include "plugin/restore/new_base.h"
 #include "plugin/restore/plan_document.h"
+#include "plugin/run/parts.h"
 #include "plugin/status/status_print.h"
+
+enum { ASK_MS = 10 * 1000 };
 
 static const struct finding *last_finding(const struct status_look *look)
 {
@@ -200,61 +203,105 @@ static void end_quorum(const struct plan_settings *settings, struct plan *plan,
 	const uint64_t revision = plan->nodes[0].revision;
 
 	(void)settings;
+	(void)view;
 	if (revision && revision < plan->ctx.snapshot_revision + plan->ctx.bump_revision)
 		print_warning("the restore tool of this etcd could not bump the revisions");
-	print_notice(
-		"The cluster has NO REDUNDANCY until other members vote: only %s has its data.",
-		view->hosts[0].node.name);
-	if (play_note_error(&plan->ctx) && list_others(plan))
-		print_notice(
-			"To add them, once the error below is solved: kubectl etcd-backup recover");
+	if (play_note_error(&plan->ctx) && plan->unjoined.code) /* finish_quorum() is not called */
+		print_warning("%s; %s", plan->unjoined.text, plan->unjoined.hint);
 }
 
-/* A failure is printed, for the next member may join all the same. */
-static bool join_member(const struct operation_ctx *c, const char *node)
+static int check_survivor_serves(struct node *node, void *member, struct err *err)
 {
-	struct options opts = *c->opts;
+	const uint64_t deadline = deadline_in(ASK_MS);
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(node, member, deadline, err);
+	struct etcd_status status;
+
+	if (!client || etcd_status(client, deadline, &status, err))
+		return -1;
+	return status.leader ? 0 : err_set(err, ERR_ETCD, "it has no leader");
+}
+
+enum join_end { JOINED, JOIN_REFUSED, JOIN_CUT_OFF };
+
+/* A failure is printed, for the next member may join all the same. */
+static enum join_end join_member(const struct operation_ctx *c, const char *node)
+{
+	struct options opts;
 	struct err err = ERR_INIT;
 
-	opts.command = "repair node";
-	opts.args[0] = node;
-	opts.discover.nodes = tree_string(c->plan->ctx.survivor, "nodes");
-	opts.report = NULL;
-	opts.run.defers_archive = true;
-	print_notice("\nAdding %s.", node);
-	if (!replace_rejoin(options_link(&opts), &err))
-		return true;
+	if (fleet_was_interrupted())
+		return JOIN_CUT_OFF;
+	parts_options(c->opts, &c->plan->ctx,
+		      (struct part_command){ "repair node", .argument = node }, c->plan->arena,
+		      &opts);
+	print_notice("\nAdding %s, unless it votes already.", node);
+	const int status = replace_rejoin(&opts, &err);
+	if (!status)
+		return JOINED;
 	print_error(&err);
-	return false;
+	if (parts_was_cut_off(status, err.code))
+		return JOIN_CUT_OFF;
+	/* A join is also refused while the survivor reboots. */
+	if (fleet_run_on(c->view->fleet, 0, check_survivor_serves, c->view->cluster.members,
+			 NO_ERR))
+		return JOIN_CUT_OFF;
+	return JOIN_REFUSED;
+}
+
+static int join_members(struct operation_ctx *c, const struct step_type *step, struct err *err)
+{
+	struct plan *plan = c->plan;
+	const struct host *survivor = &c->view->hosts[0];
+	const char *refused = NULL, *cut_off = NULL;
+	size_t voters = 1;
+
+	(void)step;
+	if (!c->own) /* it is resumed, and some may have joined */
+		print_notice("The quorum is back on %s.", survivor->node.name);
+	else
+		print_notice("The quorum is back.  The cluster has NO REDUNDANCY until other "
+			     "members vote: only %s has its data.",
+			     survivor->node.name);
+	for (const struct tree *at = tree_first(plan->ctx.survivor, "others"); at; at = at->next) {
+		if (without_has(&c->opts->without, at->key))
+			continue;
+		const enum join_end end = join_member(c, at->key);
+		if (end == JOIN_CUT_OFF)
+			cut_off = arena_join_list(plan->arena, cut_off, ",", at->key);
+		else if (end == JOIN_REFUSED)
+			refused = arena_join_list(plan->arena, refused, ", ", at->key);
+		else if (++voters < 3)
+			print_notice("Until three members vote, the cluster has no redundancy.");
+	}
+	if (cut_off) {
+		err_set(err, ERR_REMOTE, "the join of %s was cut off", cut_off);
+		return err_hint(err,
+				"resume the run when the nodes are back.  To end it without a "
+				"node: kubectl etcd-backup resume %s --without NODE",
+				plan->ctx.run);
+	}
+	if (!refused)
+		return 0;
+	err_set(&plan->unjoined, ERR_ALARM, "the quorum is back, but %s could not be added%s",
+		refused, voters < 3 ? ", so the cluster has no redundancy" : "");
+	err_hint(&plan->unjoined,
+		 "solve what is said above; then: kubectl etcd-backup repair node %.*s --nodes %s",
+		 (int)strcspn(refused, ","), refused,
+		 parts_hosts(&plan->ctx, c->opts->discover.nodes, plan->arena));
+	return 0;
 }
 
 static int finish_quorum(struct operation_ctx *c, struct err *err)
 {
-	const struct tree *survivor = c->plan->ctx.survivor;
 	struct discover_settings access = c->opts->discover;
-	const char *failed = NULL, *first = NULL;
-	size_t voters = 1;
 
-	for (const struct tree *at = tree_first(survivor, "others"); at; at = at->next) {
-		if (!fleet_was_interrupted() && join_member(c, at->key)) {
-			if (++voters < 3)
-				print_notice(
-					"Until three members vote, the cluster has no redundancy.");
-			continue;
-		}
-		first = first ? first : at->key;
-		failed = arena_join_list(c->plan->arena, failed, ", ", at->key);
-	}
-	access.nodes = tree_string(survivor, "nodes");
+	access.nodes = parts_hosts(&c->plan->ctx, access.nodes, c->plan->arena);
 	if (!fleet_was_interrupted())
 		new_base_save(&c->opts->save, &access, c->plan);
-	if (!failed)
+	if (!c->plan->unjoined.code)
 		return 0;
-	err_set(err, ERR_ALARM, "the quorum is back, but %s could not be added%s", failed,
-		voters < 3 ? ", so the cluster has no redundancy" : "");
-	err_hint(err,
-		 "solve what is said above; then: kubectl etcd-backup repair node %s --nodes %s",
-		 first, access.nodes);
+	*err = c->plan->unjoined;
 	return err_status(ERR_ALARM);
 }
 
@@ -263,6 +310,7 @@ const struct operation quorum_operation = { plan_quorum,
 					    show_quorum,
 					    describe_quorum,
 					    .reopen = reopen_quorum,
+					    .delegate = join_members,
 					    .end = end_quorum,
 					    .finish = finish_quorum };
 
@@ -286,8 +334,7 @@ static const struct flag quorum_flags[] = {
 	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
 	  "A store, which is checked for later writes, and gets a new snapshot at the end" },
 	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "wide|json|yaml|name",
-	  "wide: more detail; json, yaml: the plan of --dry-run; name: only the names of the "
-	  "runs" },
+	  "wide: more detail; json, yaml: the plan of --dry-run; name: only the run's name" },
 	{ 0 },
 };
 

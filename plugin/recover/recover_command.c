@@ -431,7 +431,11 @@ static int repair_all(struct recover *r, struct err *err)
 			tree_set_bool(r->arena, r->tried, repair.key, true);
 			continue;
 		}
-		if (status && status != err_status(ERR_ALARM)) {
+		/* A run that could not go on has made way, and the next look plans it anew. */
+		const bool has_made_way = text_same(repair.words[1], "resume") &&
+					  status == play_status(PLAY_UNDONE, err) &&
+					  err->code != ERR_CANCELLED;
+		if (status && status != err_status(ERR_ALARM) && !has_made_way) {
 			if (!err->hint[0] && err->code != ERR_CANCELLED && err->code != ERR_UNSAFE)
 				err_hint(err, "when that cause is gone, run recover again");
 			return status;

@@ -78,7 +78,9 @@ static void end_replace(const struct plan_settings *settings, struct plan *plan,
 		return;
 	print_notice("Its old data is in %s/.before-%s.", plan->nodes[0].member->data_dir,
 		     plan->ctx.run);
-	print_notice("To delete that data: kubectl etcd-backup runs clean %s", plan->ctx.run);
+	if (!run_is_part(plan->ctx.run))
+		print_notice("To delete that data: kubectl etcd-backup runs clean %s",
+			     plan->ctx.run);
 }
 
 const struct operation replace_operation = { plan_replace,          NULL,

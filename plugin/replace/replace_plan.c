@@ -397,7 +397,7 @@ int replace_plan(const struct replace_settings *settings, struct replace *r, str
 		.address = find_address(settings->plan->discover, settings->node, &r->others),
 	};
 	plan_begin(&r->plan);
-	run_name_new(&r->plan.ctx);
+	run_name_new_in(&r->plan.ctx, settings->plan->part_of);
 	if (discover_own(settings, r, err) || choose(settings, r, err) ||
 	    (r->facts.blank.name && plan_blank_host(settings, r, err)) || plan_run(r, err))
 		return -1;

@@ -28,7 +28,8 @@ struct plan_settings {
 	const struct snapshot_settings *snapshot;
 	const struct pitr_settings *pitr;
 	const char *etcdutl, *etcd, *restart_kubelets;
-	const char *file; /* --plan */
+	const char *file;    /* --plan */
+	const char *part_of; /* the run of which this one is a part; NULL: none */
 	enum choice bump_revision;
 	bool ignores_origin, ignores_unlisted_members, ignores_version, ignores_encryption,
 		ignores_alarms, ignores_volumes, ignores_writers, keep_alarms;
@@ -51,6 +52,7 @@ struct plan {
 	uint64_t lost_changes;     /* written since the snapshot */
 	bool wal_goes_on;          /* see plan_look_further() */
 	const char *old_manifests; /* which ones --with-files brings, in words; NULL: none */
+	struct err unjoined;       /* repair quorum: who could not be added; code NONE: nobody */
 	struct after_restore after;
 	struct going_back back;
 	struct kube *front; /* the API at the kubeconfig's address; NULL if unknown or not needed */

@@ -127,7 +127,7 @@ void preflight_found(const struct plan_settings *settings, struct plan *plan,
 	    text_same(metadata->cluster.ca_fingerprint, discovery->cluster.ca_fingerprint))
 		discover_distrust_lists(discovery, &plan->snapshot.metadata.cluster);
 	*out = (struct preflight){ .arena = plan->arena };
-	run_name_new(&plan->ctx);
+	run_name_new_in(&plan->ctx, settings->part_of);
 	preflight_hosts(out, discovery);
 	check_signature(settings, plan, discovery, out); /* before all that believes the metadata */
 	check_members(settings, plan, discovery, out);

@@ -39,6 +39,32 @@ static const char *journal_nodes(const struct tree *header, const struct without
 	return list;
 }
 
+const char *find_run_readdress(const char *recorded, const char *newer, struct arena *arena)
+{
+	const char *list = NULL;
+
+	for (char *rest = arena_strdup(arena, recorded), *host; (host = strsep(&rest, ","));) {
+		const size_t name_length = strcspn(host, "=") + 1;
+		for (char *others = arena_strdup(arena, newer), *other;
+		     (other = strsep(&others, ","));)
+			if (strncmp(other, host, name_length) == 0)
+				host = other;
+		list = arena_join_list(arena, list, ",", host);
+	}
+	return list;
+}
+
+/* By the profile, or else by the API; NULL: neither tells. */
+static const char *present_hosts(const struct discover_settings *settings, struct arena *arena)
+{
+	scoped(discovery) struct discovery api = { .arena = NULL };
+
+	if (settings->known && settings->known->nodes)
+		return cluster_hosts_text(settings->known->nodes, 0, arena);
+	return discover_api(settings, &api, NO_ERR) ? NULL
+						    : cluster_hosts_text(&api.cluster, 0, arena);
+}
+
 static void expect_partial_run(struct discovery *discovery)
 {
 	discovery->needs = NEED_NOTHING;
@@ -118,11 +144,35 @@ static bool narrow_search(struct discovery *discovery, const char *run, struct a
 	return false;
 }
 
+/* The journal has the addresses of the run's day.  If a node has moved since, it is asked there. */
+static int find_at_any_address(const struct plan_settings *settings, const char *run,
+			       struct plan *plan, struct discovery *discovery,
+			       struct earlier_run *out, struct err *err)
+{
+	if (!find_on_nodes(settings, run, plan, discovery, out, err))
+		return 0;
+	const char *tried = arena_strdup(plan->arena, discovery->named_nodes);
+	const bool may_have_moved = err->code == ERR_HOSTKEY || discover_is_unreachable(err);
+	if (!tried || !may_have_moved || settings->discover->nodes)
+		return -1;
+	const char *moved = find_run_readdress(
+		tried, present_hosts(settings->discover, plan->arena), plan->arena);
+	if (text_same(moved, tried))
+		return -1;
+
+	print_warning("%s; trying %s", err->text, moved);
+	discovery_release(discovery);
+	discovery->named_nodes = moved;
+	plan->left_out.count = 0;
+	*err = ERR_INIT;
+	return find_on_nodes(settings, run, plan, discovery, out, err);
+}
+
 /* For a run on some hosts it does not matter which other hosts are down, blank or unnamed. */
 int find_run(const struct plan_settings *settings, const char *run, struct plan *plan,
 	     struct discovery *discovery, struct earlier_run *out, struct err *err)
 {
-	int failed = find_on_nodes(settings, run, plan, discovery, out, err);
+	int failed = find_at_any_address(settings, run, plan, discovery, out, err);
 	const bool may_be_on_some =
 		failed ? !out->all_nodes_asked && !err_is_final(err) : out->record->ctx.alone;
 
@@ -216,10 +266,10 @@ void find_run_show(const struct discovery *discovery, const struct earlier_run *
 	const struct run_state *record = earlier->record;
 	const char *who = record->operator;
 
-	print_notice("Run %s: %s of cluster \"%s\", started %s by %s%s.", earlier->run,
-		     record->ctx.playbook, record->cluster ? record->cluster : "?",
-		     record->since ? record->since : "?", who ? who : "?",
-		     earlier->undoing ? "; its undo has started" : "");
+	print_notice("%s %s: %s of cluster \"%s\", started %s by %s%s.",
+		     run_is_part(earlier->run) ? "Part" : "Run", earlier->run, record->ctx.playbook,
+		     record->cluster ? record->cluster : "?", record->since ? record->since : "?",
+		     who ? who : "?", earlier->undoing ? "; its undo has started" : "");
 	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
 		const struct run_state *state = &earlier->states[i];
 		print_notice("  %-20s %s%s%s", discovery->hosts[i].node.name,

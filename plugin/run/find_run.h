@@ -15,6 +15,12 @@ int find_run(const struct plan_settings *settings, const char *run, struct plan 
 	     struct discovery *discovery, struct earlier_run *out, struct err *err);
 
 /*
+ * The hosts of `recorded`, each with the address that `newer` has for its name, if any.  Both are
+ * lists as for --nodes, or NULL; so is the result, which is in the arena.
+ */
+const char *find_run_readdress(const char *recorded, const char *newer, struct arena *arena);
+
+/*
  * Fills the plan's context with what the run was begun with, and *book with its playbook.  -1:
  * UNSAFE when the members have changed; CONFIG when this program does not know a step of its
  * playbook.

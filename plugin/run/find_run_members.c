@@ -59,7 +59,9 @@ void find_run_note_without(const struct without_settings *without, struct discov
 		return;
 	for (size_t i = 0, count = without_list(without, discovery->arena, names); i < count; i++) {
 		const char *name = member_name(&before, names[i]);
-		if (left_out_has(left_out, names[i]) || member_name(&hosts, names[i]))
+		const bool would_join =
+			tree_at(earlier->record->ctx.survivor, "others", names[i], NULL);
+		if (would_join || left_out_has(left_out, names[i]) || member_name(&hosts, names[i]))
 			continue;
 		if (earlier->left_out && name)
 			left_out_add(

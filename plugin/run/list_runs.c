@@ -141,9 +141,13 @@ static int ask_all_nodes(struct asking *asking, struct run_list *out, struct err
 	return some ? 0 : fleet_first_error(discovery->fleet, errs, err);
 }
 
+/* A whole comes before its parts. */
 static int newest_first(const void *a, const void *b)
 {
-	return strcmp(*(const char *const *)b, *(const char *const *)a);
+	const char *one = *(const char *const *)a, *other = *(const char *const *)b;
+	const int order = strcmp(RUN_WHOLE(other), RUN_WHOLE(one));
+
+	return order ? order : strcmp(one, other);
 }
 
 /* Every run's name once, newest first; at most RUNS_MAX. */
@@ -180,7 +184,8 @@ static void add_run(const struct asking *asking, const char *name, struct run_li
 	bool asked[CLUSTER_MEMBERS_MAX];
 	struct err err = ERR_INIT;
 
-	*one = (struct found_run){ .earlier.run = arena_strdup(discovery->arena, name) };
+	*one = (struct found_run){ .earlier.run = arena_strdup(discovery->arena, name),
+				   .unfinished_parts = tree_list(discovery->arena) };
 	for (size_t n = 0; n < cluster_host_count(&discovery->cluster); n++) {
 		const struct node_runs *own = &asking->nodes[n];
 		uint64_t bytes = 0;
@@ -204,6 +209,26 @@ static void add_run(const struct asking *asking, const char *name, struct run_li
 	out->count += one->earlier.record || one->earlier.leftovers;
 }
 
+/* If the last run of the list is a part of another one, it becomes one with that. */
+static void merge_last_into_whole(struct arena *arena, struct run_list *runs)
+{
+	const struct found_run *part = &runs->list[runs->count - 1];
+	struct found_run *whole = runs->list;
+
+	while (!run_belongs_to(part->earlier.run, whole->earlier.run))
+		whole++;
+	if (whole == part)
+		return;
+	if (part->earlier.record && earlier_run_next(&part->earlier) == NEXT_NOTHING)
+		whole->has_finished_part = true;
+	else
+		tree_add(whole->unfinished_parts, tree_new_string(arena, part->earlier.run));
+	whole->earlier.locked |= part->earlier.locked;
+	if (part->old_data_bytes > whole->old_data_bytes)
+		whole->old_data_bytes = part->old_data_bytes;
+	runs->count--;
+}
+
 int list_runs(struct discovery *discovery, struct run_list *out, struct err *err)
 {
 	struct asking *asking = arena_alloc(discovery->arena, sizeof(*asking));
@@ -214,7 +239,10 @@ int list_runs(struct discovery *discovery, struct run_list *out, struct err *err
 	if (ask_all_nodes(asking, out, err))
 		return -1;
 	size_t count = merge_names(asking, out, names);
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++) {
 		add_run(asking, names[i], out);
+		if (out->count)
+			merge_last_into_whole(discovery->arena, out);
+	}
 	return 0;
 }

@@ -12,6 +12,9 @@ struct found_run {
 	const char *error;          /* why resume would refuse the run; NULL: no known reason */
 	uint64_t old_data_bytes;    /* on the node that keeps the most; 0: none keeps any */
 	bool old_data_unusable;     /* on some node, so a rollback would be refused */
+	/* Its parts are not listed by themselves. */
+	struct tree *unfinished_parts; /* a list of their names */
+	bool has_finished_part;
 };
 
 /* Strings live in the discovery's arena. */

@@ -9,6 +9,8 @@
 #include "plugin/restore/plan_document.h"
 #include "plugin/run/report/report.h"
 
+#include <unistd.h>
+
 enum { LOCK_MS = 30 * 1000 };
 
 extern const struct operation restore_operation, rollback_operation, rebuild_operation,
@@ -134,6 +136,22 @@ static int unlock_node(struct node *node, void *ctx, struct err *err)
 	return step_unlock_blank(node, ctx, deadline_in(LOCK_MS), err);
 }
 
+/*
+ * While this process has the journal open, `resume` and `recover` know that its lock is alive.
+ * NULL: it cannot be written, as in a job without a home, and they will ask the user.
+ */
+static struct journal *open_journal(const struct operation_ctx *c)
+{
+	struct arena *arena = c->view->arena;
+	const char *cluster = c->view->cluster.name ? c->view->cluster.name : "";
+	struct tree *header = tree_map(arena);
+
+	tree_set_kind(arena, header, "RunJournal");
+	tree_set_string(arena, header, "run", c->run);
+	tree_set_string(arena, header, "cluster", cluster);
+	return journal_new(NULL, cluster, c->run, header, NO_ERR);
+}
+
 /* Holds the lock of every node that answers.  A signal cancels `apply`, but not the unlocking. */
 static int apply_locked(const struct operation *operation, struct operation_ctx *c,
 			const struct premises *premises, struct err *err)
@@ -152,6 +170,7 @@ static int apply_locked(const struct operation *operation, struct operation_ctx 
 	memcpy(c->run, ctx.run, RUN_ID_SIZE);
 	for (size_t i = 0; i < fleet_count(fleet); i++)
 		locks[i] = c->view->hosts[i].reached;
+	struct journal *journal = open_journal(c);
 	if (!fleet_catch_signals(fleet, NULL, NULL, err) &&
 	    !fleet_run(fleet, lock_node, &ctx, locks, err) &&
 	    !premises_check(premises, c->run, err)) {
@@ -162,6 +181,9 @@ static int apply_locked(const struct operation *operation, struct operation_ctx 
 	if (fleet_run(fleet, unlock_node, &ctx, locks, &why))
 		print_warning("the lock stays: %s.  To remove it: kubectl etcd-backup resume %s",
 			      why.text, c->run);
+	else if (journal)
+		unlink(journal_path(journal));
+	journal_free(journal);
 	return status;
 }
 
@@ -252,7 +274,8 @@ int operation_finish(struct operation_ctx *c, int status, struct err *err)
 	journal_free(journal);
 	if (!status)
 		status = operation_await_archive(c->opts, url, nodes, err);
-	if (!status && !plan->ctx.quorum_lost && plan->operation->wait)
+	if (!status && !plan->ctx.quorum_lost && plan->operation->wait &&
+	    !run_is_part(plan->ctx.run))
 		status = plan->operation->wait(plan, c->view, err);
 	return status;
 }

@@ -48,6 +48,8 @@ struct operation {
 	 */
 	int (*reopen)(struct plan *plan, struct discovery *view, struct earlier_run *earlier,
 		      struct err *err);
+	/* Does a step that `is_delegated`, see play.h.  -1: the run stays unfinished. */
+	int (*delegate)(struct operation_ctx *c, const struct step_type *step, struct err *err);
 	/* The line of the result, in the plan's arena; NULL: as in a restore. */
 	const char *(*result)(const struct plan *plan);
 	/* Follows that line, if etcd has a quorum.  What fails here is a warning. */
@@ -55,7 +57,8 @@ struct operation {
 		    const struct discovery *view);
 	/* Comes next, if all has gone well. */
 	int (*finish)(struct operation_ctx *c, struct err *err);
-	bool must_finish; /* until it has succeeded, a resume calls it again */
+	/* If the run gives its locks back to make way for another repair, a resume takes it up again. */
+	bool must_finish;
 	/*
 	 * Comes after that, and changes nothing, so the user may end it.  Returns the exit status.
 	 */

@@ -3,8 +3,12 @@
 #include "play/journal.h"
 #include "plugin/run/choose_run.h"
 #include "plugin/run/find_run.h"
+#include "plugin/run/parts.h"
+#include "service/start_check.h"
 #include "steps/rebuild.h"
 #include "steps/step.h"
+
+#include <unistd.h>
 
 enum { LOOK_MS = 600 * 1000 };
 
@@ -149,6 +153,8 @@ static int restore_again(struct operation_ctx *c, const struct earlier_run *earl
 	struct options again = *c->opts;
 
 	*err = ERR_INIT;
+	if (run_is_part(earlier->run)) /* its whole begins it again */
+		return undo_run(c, earlier, err);
 	print_notice("The recovery point had not reached every node: the run is undone%s.",
 		     c->plan->type.on_blank_hosts ? "" : ", and begun again");
 	const int status = undo_run(c, earlier, err);
@@ -182,6 +188,25 @@ static int remove_lock_on_node(struct node *node, void *arg, struct err *err)
 	return unlock_unstarted_run(node, arg, deadline_in(LOOK_MS), err);
 }
 
+/* Such a run has no holder, so its process would not notice that it has lost the lock. */
+static int check_is_abandoned(const char *run, bool is_named, struct err *err)
+{
+	const enum journal_use use = journal_use(NULL, run);
+
+	if (use == JOURNAL_HELD)
+		return err_set(err, ERR_UNSAFE,
+			       "run %s is %s, in another process on the local machine", run,
+			       run_has_only_lock(run) ? "still going on" : "just starting");
+	if (use == JOURNAL_IDLE || is_named || !run_has_only_lock(run))
+		return 0;
+	err_set(err, ERR_UNSAFE,
+		"this machine has no journal of run %s, so it may still be going on", run);
+	return err_hint(err,
+			"kubectl etcd-backup status shows who began it.  If that process has "
+			"ended: kubectl etcd-backup resume %s",
+			run);
+}
+
 /* A run whose process died while it took the locks: it has changed nothing else. */
 static int remove_leftovers(struct operation_ctx *c, const struct earlier_run *earlier,
 			    struct err *err)
@@ -192,10 +217,8 @@ static int remove_leftovers(struct operation_ctx *c, const struct earlier_run *e
 	*err = ERR_INIT;
 	memcpy(plan->ctx.run, earlier->run, strlen(earlier->run) + 1);
 	plan->ctx.undoing = true;
-	if (journal_use(NULL, earlier->run) == JOURNAL_HELD)
-		return err_set(err, ERR_UNSAFE,
-			       "run %s is just starting, in another process on the local machine",
-			       earlier->run);
+	if (check_is_abandoned(earlier->run, c->opts->arg_count > 0, err))
+		return -1;
 	if (run_has_only_lock(earlier->run))
 		print_notice("Run %s may have done a part of its work: the same command finishes "
 			     "that.  This only removes its lock on %s.",
@@ -207,6 +230,8 @@ static int remove_leftovers(struct operation_ctx *c, const struct earlier_run *e
 	if (plan_members(plan, discovery, err) || operation_ask(c, err) ||
 	    fleet_run(discovery->fleet, remove_lock_on_node, &plan->ctx, NULL, err))
 		return -1;
+	if (run_has_only_lock(earlier->run) && earlier->journal.path)
+		unlink(earlier->journal.path);
 	print_notice("Removed.");
 	return 0;
 }
@@ -273,6 +298,10 @@ static int finish_ended_run(struct operation_ctx *c, struct earlier_run *earlier
 	if (tree_get(earlier->journal.header, "own") && !earlier->journal.finished &&
 	    journal_use(NULL, earlier->run) == JOURNAL_IDLE &&
 	    !find_run_context(&c->opts->run, c->plan, c->view, earlier, &c->book, NO_ERR)) {
+		if (c->plan->operation->must_finish) {
+			print_notice("This run has given its locks back, but may not be complete.");
+			return operation_resume(c, earlier, RUN_FINISH, err);
+		}
 		print_notice("This run has finished on the nodes.  What follows it is done now.");
 		return operation_finish(c, 0, err);
 	}
@@ -280,7 +309,94 @@ static int finish_ended_run(struct operation_ctx *c, struct earlier_run *earlier
 	return 0;
 }
 
-static int resume_run(const struct options *opts, const char *run, struct err *err)
+static int check_address(struct node *node, void *arg, struct err *err)
+{
+	const struct service etcd = play_etcd(node, arg);
+	uint64_t certificate_end;
+
+	if (start_check(&etcd, deadline_in(LOOK_MS), &certificate_end, err) &&
+	    err->code == ERR_UNSAFE && err->cause == CAUSE_MISSING)
+		return -1;
+	*err = ERR_INIT; /* the steps report any other fault */
+	return 0;
+}
+
+/*
+ * After a power cut a host may get another address.  Its etcd cannot start then, and the run must
+ * not wait for it: the lock would keep `repair address` out for ever.
+ */
+static void note_lost_address(struct operation_ctx *c, enum run_kind how)
+{
+	struct play_ctx *ctx = &c->plan->ctx;
+	bool is_silent[FLEET_MAX] = { false };
+	struct err lost = ERR_INIT;
+
+	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++)
+		is_silent[i] = ctx->nodes[i].member && !member_runs(&c->view->hosts[i]);
+	if (ctx->drill || !fleet_run(c->view->fleet, check_address, ctx, is_silent, &lost))
+		return;
+	ctx->address_lost = true;
+	print_warning("%s.  So the run ends without waiting for the cluster.  Then %s", lost.text,
+		      lost.hint);
+	lost.code = ERR_ALARM;
+	if (how == RUN_FINISH)
+		ctx->nodes[0].error = lost;
+}
+
+static int resume_run(const struct options *opts, const char *run, bool with_parts,
+		      struct err *err);
+
+/* A part that is undone is no reason to stop: the whole plans it anew. */
+static int resume_part(const struct options *opts, const char *part, struct err *err)
+{
+	const int status = resume_run(opts, part, false, err);
+
+	if (status < 0 || fleet_was_interrupted() || parts_was_cut_off(status, err->code)) {
+		if (!err->code)
+			err_set(err, ERR_CANCELLED, "interrupted");
+		print_notice(
+			"The run is still half-way.  To finish it: kubectl etcd-backup resume %s",
+			RUN_WHOLE(part));
+		return -1;
+	}
+	if (status)
+		print_error(err);
+	*err = ERR_INIT;
+	return 0;
+}
+
+/*
+ * A part that has stopped half-way has the manifests of its hosts, so it comes first.  The whole
+ * then needs a new look at the nodes, but no second question.
+ */
+static int resume_with_parts(struct operation_ctx *c, const struct earlier_run *earlier,
+			     struct err *err)
+{
+	scoped(discovery) struct discovery all = { .arena = NULL };
+	struct options part, whole = *c->opts;
+	const struct found_run *found;
+	struct play_ctx record;
+
+	earlier_run_load(earlier, &record);
+	parts_options(c->opts, &record, (struct part_command){ .name = "resume" }, c->plan->arena,
+		      &part);
+	if (parts_find(&part, &all, &found, err))
+		return -1;
+	if (found->unfinished_parts->first) {
+		print_notice("Run %s (%s) has stopped in one of its parts.  This finishes both.",
+			     earlier->run, record.playbook);
+		c->view->cluster.name = earlier->record->cluster;
+		if (operation_ask(c, err))
+			return -1;
+		part.run.yes = whole.run.yes = true;
+	}
+	for (const struct tree *at = found->unfinished_parts->first; at; at = at->next)
+		if (resume_part(&part, at->text, err))
+			return play_status(PLAY_NEEDS_YOU, err);
+	return resume_run(&whole, earlier->run, false, err);
+}
+
+static int resume_run(const struct options *opts, const char *run, bool with_parts, struct err *err)
 {
 	scoped(discovery) struct discovery view = { .arena = NULL };
 	scoped(plan) struct plan plan = { .arena = NULL };
@@ -294,6 +410,8 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 		return earlier.leftovers           ? remove_leftovers(&c, &earlier, err)
 		       : err->cause == CAUSE_BLANK ? unlock_beside_blank(&c, run, err)
 						   : -1;
+	if (with_parts && earlier.committed && parts_hosts(&earlier.record->ctx, NULL, plan.arena))
+		return resume_with_parts(&c, &earlier, err);
 	if (earlier_run_next(&earlier) == NEXT_NOTHING && !opts->run.undo)
 		return finish_ended_run(&c, &earlier, err);
 	if (find_run_context(&opts->run, &plan, &view, &earlier, &c.book, err))
@@ -301,6 +419,7 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 	find_run_show(&view, &earlier);
 
 	const enum run_kind how = earlier_run_way(&earlier, opts->run.undo);
+	note_lost_address(&c, how);
 	if (opts->run.undo || how == RUN_UNDO)
 		return undo_run(&c, &earlier, err);
 	if (find_snapshot(opts, &plan, view.fleet, &earlier, err)) {
@@ -316,7 +435,17 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 /* -o name names the run in every case: finished now, finished before, or undone. */
 static int resume_and_name(const struct options *opts, const char *run, struct err *err)
 {
-	const int status = resume_run(opts, run, err);
+	/* A lock may name a part.  That stands for its whole, but it can be undone alone. */
+	const bool means_whole = is_run_name(run) && !opts->run.undo;
+	const char *whole = means_whole ? RUN_WHOLE(run) : run;
+	int status = resume_run(opts, whole, !opts->run.undo, err);
+
+	/* The whole may have been finished and cleaned while the host of the part was away. */
+	if (status < 0 && err->code == ERR_UNSAFE && err->cause == CAUSE_MISSING &&
+	    !text_same(whole, run)) {
+		*err = ERR_INIT;
+		status = resume_run(opts, run, false, err);
+	}
 
 	if (!status && opts->print.output == OUTPUT_NAME)
 		print_line("%s", run);

@@ -106,7 +106,8 @@ static void print_result(const struct print_settings *print, const struct plan *
 	const char *run = plan->type.spares_cluster && ctx->target_run ? ctx->target_run : ctx->run;
 
 	if (print->output == OUTPUT_NAME) {
-		if (!report->earlier) /* resume prints the name itself */
+		/* resume prints the name itself */
+		if (!report->earlier && !run_is_part(run))
 			print_line("%s", run);
 	} else if (plan->operation->result) {
 		if (print->output == OUTPUT_WIDE)
@@ -281,6 +282,11 @@ static void conclude_run(const struct run_settings *settings, struct plan *plan,
 		print_result(settings->print, plan, report);
 	if (outcome == PLAY_DONE && plan->operation->end && !plan->ctx.quorum_lost)
 		plan->operation->end(settings->plan, plan, discovery);
+	if (run_is_part(plan->ctx.run)) { /* its whole says what to do next */
+		if (outcome == PLAY_UNDONE)
+			print_notice("This part of the run was undone.");
+		return;
+	}
 	bool can_roll_back = plan_can_roll_back(plan);
 	if (can_roll_back && (outcome == PLAY_DONE || (committed && err->code == ERR_KUBE)))
 		can_roll_back = check_rollback(plan, discovery,
@@ -344,6 +350,23 @@ static int report_and_finish(const char *path, struct operation_ctx *c, struct r
 	return status;
 }
 
+struct delegation {
+	struct operation_ctx *c;
+	struct progress *progress;
+};
+
+/* A part draws its own progress. */
+static int delegate_step(void *arg, const struct step_type *step, struct err *err)
+{
+	const struct delegation *to = arg;
+	const struct operation *operation = to->c->plan->operation;
+
+	if (!operation->delegate)
+		return err_set(err, ERR_CONFIG, "this kind of run has no step %s", step->name);
+	progress_hide(to->progress);
+	return operation->delegate(to->c, step, err);
+}
+
 static int play_and_report(const struct run_settings *settings, struct operation_ctx *c,
 			   const struct playbook *book, enum run_kind how, struct err *err)
 {
@@ -371,6 +394,8 @@ static int play_and_report(const struct run_settings *settings, struct operation
 			     .events = progress_events(&progress),
 			     .check_locked = check_premises,
 			     .check_locked_arg = &(struct confirmed){ settings, plan },
+			     .delegate = delegate_step,
+			     .delegate_arg = &(struct delegation){ c, &progress },
 			     .deadline =
 				     settings->timeout_ms ? deadline_in(settings->timeout_ms) : 0 };
 

@@ -1,5 +1,6 @@
 /* runs: lists the runs, and removes the old data and the state files that one has kept. */
 #include "plugin/run/choose_run.h"
+#include "plugin/run/parts.h"
 
 static void show_clean(struct operation_ctx *c)
 {
@@ -27,6 +28,20 @@ static bool any_kept(const struct play_ctx *ctx)
 	return false;
 }
 
+/* The journal names only the hosts of the run itself, and its parts have kept data on others. */
+static int find_with_parts(struct operation_ctx *c, struct earlier_run *target, struct err *err)
+{
+	if (find_run(&c->opts->plan, target->run, c->plan, c->view, target, err))
+		return -1;
+	const char *asked = cluster_hosts_text(&c->view->cluster, 0, c->plan->arena);
+	const char *hosts = parts_hosts(&target->record->ctx, asked, c->plan->arena);
+	if (!hosts || c->opts->discover.nodes || !target->journal.header)
+		return 0;
+	discovery_release(c->view);
+	c->view->named_nodes = hosts;
+	return find_run(&c->opts->plan, target->run, c->plan, c->view, target, err);
+}
+
 static int plan_clean(struct operation_ctx *c, struct err *err)
 {
 	struct earlier_run *target = c->own;
@@ -34,7 +49,7 @@ static int plan_clean(struct operation_ctx *c, struct err *err)
 	struct err unknown = ERR_INIT;
 
 	plan_begin(plan);
-	if (find_run(&c->opts->plan, target->run, plan, c->view, target, err)) {
+	if (find_with_parts(c, target, err)) {
 		/* An undone run removes its records, but may leave data that it put aside. */
 		if (err->code != ERR_UNSAFE || target->record || target->leftovers ||
 		    !target->all_nodes_asked)

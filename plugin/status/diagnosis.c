@@ -171,10 +171,19 @@ static bool find_run(struct rules *r)
 		return true;
 	}
 	const char *gone = list_in(r, STATE(GONE), false);
+	const bool old_data_serves =
+		run->replaces_data && r->out->has_quorum && !run->is_own_quorum;
+	if (old_data_serves && run->is_dead && !run->loses_writes && !gone) {
+		offer(r, f, WORDS("resume", run->name, "--undo"), NULL,
+		      "The run is undone, because a quorum serves the data that it was to bring "
+		      "back.");
+		prove_safe(r, f, "No write is lost, and its process has ended.");
+		return true;
+	}
 	offer(r, f,
 	      gone ? WORDS("resume", run->name, "--without", gone) : WORDS("resume", run->name),
 	      NULL, "The run goes on from where it is.");
-	if (run->loses_writes || (run->replaces_data && r->out->has_quorum))
+	if (run->loses_writes || old_data_serves)
 		f->risk = TEXT(r,
 			       "it replaces %s.  To keep the data as it is: " US "resume %s --undo",
 			       run->loses_writes ? "the data by an older state"

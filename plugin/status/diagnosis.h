@@ -60,6 +60,7 @@ struct run_facts {
 	bool is_dead;       /* it was begun on the local machine, and that process has ended */
 	bool replaces_data; /* it is a restore or a rollback that can still be undone */
 	bool loses_writes;  /* and it goes back to an older state */
+	bool is_own_quorum; /* every member that serves has the run's new data */
 };
 
 /* An object that the cluster needs, and that was deleted. */

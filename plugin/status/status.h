@@ -33,6 +33,7 @@ struct node_status {
 	bool run_replaces_data;      /* the run of that lock is a restore or a rollback */
 	bool run_rebuilds;           /* it is a rebuild */
 	bool run_catches_up;         /* it keeps what is written until etcd stops */
+	bool run_has_swapped;        /* so a member that serves here has the new data */
 	bool run_is_decided;         /* it has passed its commit, or is being undone */
 	struct etcd_metrics metrics; /* all 0: not known */
 	struct host_layers layers;

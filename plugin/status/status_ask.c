@@ -108,6 +108,7 @@ static void read_lock(struct node *node, struct node_status *out)
 	out->run_rebuilds = text_same(run.ctx.playbook, "rebuild");
 	out->run_catches_up = run.ctx.catch_up_after.index != 0;
 	out->run_is_decided = run.committed || run.undoing;
+	out->run_has_swapped = run.phase >= PHASE_SWAPPED;
 }
 
 static void read_layers(struct node *node, struct arena *arena, struct node_status *out)

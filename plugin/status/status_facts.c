@@ -289,11 +289,13 @@ static void drop_replaced_nodes(const struct discovery *d, struct arena *arena, 
 
 static struct run_facts describe_run(const struct status *s)
 {
-	struct run_facts run = { .name = NULL };
+	struct run_facts run = { .is_own_quorum = true };
 	bool is_committed = false;
 
 	for (size_t i = 0; i < cluster_host_count(&s->found->cluster); i++) {
 		const struct node_status *node = &s->nodes[i];
+		if (member_serves(&s->found->hosts[i]) && !node->run_has_swapped)
+			run.is_own_quorum = false;
 		if (!node->lock.run[0] || (run.name && !text_same(run.name, node->lock.run)))
 			continue;
 		if (!run.name)

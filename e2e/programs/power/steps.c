@@ -216,7 +216,7 @@ static enum play_outcome play(const char *playbook, enum run_kind how, bool undo
 struct row {
 	const char *playbook;
 	unsigned layout;
-	bool wal_dir, down, joins, brings_files, follows_restore;
+	bool wal_dir, down, joins, brings_files, brings_data, follows_restore;
 };
 
 static void lab_open(const struct row *row)
@@ -233,6 +233,8 @@ static void lab_open(const struct row *row)
 		fake_peers_make(&lab.world);
 	if (row->brings_files)
 		fake_repair_make(&lab.world, lab.world.catches_up);
+	if (row->brings_data)
+		fake_repair_bring_data(&lab.world);
 	if (row->follows_restore)
 		CHECK_INT(play("restore", RUN_PLAYBOOK, false), PLAY_DONE);
 
@@ -265,8 +267,9 @@ static const struct row rows[] = {
 	{ "repair-node", .joins = true },
 	{ "repair-node", FAKE_UNITS, .joins = true },
 	{ "repair-quorum", .down = true },
-	{ "repair-files", .brings_files = true },
+	{ "repair-files", .brings_files = true, .brings_data = true },
 	{ "repair-certs", .brings_files = true },
+	{ "repair-address", .brings_files = true },
 };
 
 static void test_every_playbook_has_a_row(void)

@@ -405,7 +405,7 @@ static void guard_data(struct fake_node *fake, const char *const args[])
 	scoped(mem) char *live = mem_printf("%s/member", fake->member->data_dir);
 	bool moves = (strcmp(args[0], "mv") == 0 &&
 		      (strcmp(args[2], live) == 0 || strcmp(args[3], live) == 0)) ||
-		     strcmp(args[0], "find") == 0 ||
+		     strcmp(args[0], "find") == 0 || fake_is_script(args, script_bring_data) ||
 		     (strcmp(args[0], "rm") == 0 && has_word(args, live));
 
 	if (moves && (fake->machine->etcd_pid || fake->machine->api_pid))
@@ -459,6 +459,28 @@ static void guard_drill(struct fake_node *fake, const char *const args[])
 			broken(fake, "a drill touches a manifest of the cluster");
 }
 
+static int run_for_real(const struct fake_node *fake, const char *const args[], struct buf *errs,
+			int *status, struct err *err)
+{
+	struct node_dir directory = { .root = fake->root };
+	struct node real;
+
+	node_dir_init(&real, "real", &directory);
+	return real.ops->run(&real, args, NULL, deadline_in(60 * 1000), NULL, errs, status, err)
+		       ? -1
+		       : 1;
+}
+
+static void guard_lock(struct fake_node *fake)
+{
+	if (!fake->world->is_part)
+		return;
+	scoped(mem) char *lock = mem_printf("%s" LOCK_FILE, fake->root);
+
+	if (!fake_exists(lock))
+		broken(fake, "a part leaves the node of its whole unlocked");
+}
+
 static int act(struct fake_node *fake, const char *const args[], const struct node_input *input,
 	       bool half, struct buf *out, struct buf *errs, int *status, struct err *err)
 {
@@ -466,9 +488,12 @@ static int act(struct fake_node *fake, const char *const args[], const struct no
 	guard_order(fake, args);
 	guard_drill(fake, args);
 	guard_tool(fake, args);
+	guard_lock(fake);
 	*status = 0;
 	if (fake_blank_answer(fake, args, input, out) || fake_repair_answer(fake, args, input))
 		return 1;
+	if (fake_is_script(args, script_bring_data))
+		return run_for_real(fake, args, errs, status, err);
 	int answered = answer(fake, args, half, out, status, err);
 	if (!answered && !fake->real_commands)
 		answered = fake_shell(fake->root, args, input, half, out, errs, status);

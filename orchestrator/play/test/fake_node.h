@@ -84,6 +84,8 @@ struct fake_machine {
 	/* what the peers of fake_peers.c know of this node */
 	enum { FAKE_NOT_LISTED, FAKE_LEARNER, FAKE_VOTER } joined;
 	bool old_removed, disarmed_old;
+	bool has_old_url;   /* etcd lists the member at the address that it has lost */
+	unsigned delegated; /* a bit for each delegated step that was done; of the first node */
 };
 
 /* What a command is answered instead of being done: the first one whose words stand in it. */
@@ -173,6 +175,7 @@ struct fake_world {
 	 */
 	bool catches_up;
 	const struct tree *joined_later;
+	bool is_part;      /* FAKE_RUN holds the locks, and runs are its parts */
 	bool down;         /* runs take the cluster to be without a quorum */
 	bool alarm;        /* the snapshot brings an alarm along */
 	int alarm_kind;    /* as etcd numbers them; 0: NOSPACE */
@@ -260,6 +263,8 @@ int fake_blank_answer(struct fake_node *fake, const char *const args[],
  */
 #define FAKE_INCOMING "brought"
 void fake_repair_make(struct fake_world *world, bool only_manifests);
+/* After that: the first member is to use the data of FAKE_TOKEN, which lies elsewhere. */
+void fake_repair_bring_data(struct fake_world *world);
 int fake_repair_answer(struct fake_node *fake, const char *const args[],
 		       const struct node_input *input);
 

@@ -107,7 +107,9 @@ int membership_list(struct etcd_client *client, uint64_t deadline, struct etcd_m
 	add_listed(out, 1, "peer1", "https://10.0.1.1:2380", false);
 	add_listed(out, 2, "peer2", "https://10.0.1.2:2380", false);
 	if (!fake->machine->old_removed)
-		add_listed(out, FAKE_OLD_MEMBER, own->name, own->peer_url, false);
+		add_listed(out, FAKE_OLD_MEMBER, own->name,
+			   fake->machine->has_old_url ? "https://10.0.9.9:2380" : own->peer_url,
+			   false);
 	if (fake->machine->joined)
 		add_listed(out, member_id(own, FAKE_TOKEN), "", own->peer_url,
 			   fake->machine->joined == FAKE_LEARNER);
@@ -126,6 +128,19 @@ int membership_add_learner(struct etcd_client *client, const char *peer_urls, ui
 	if (fake->machine->joined || !fake->machine->old_removed)
 		return err_set(err, ERR_ETCD, "Peer URLs already exists");
 	fake->machine->joined = FAKE_LEARNER;
+	return fake_peers_ask(client->node, deadline, err);
+}
+
+int membership_update(struct etcd_client *client, uint64_t id, const char *peer_urls,
+		      uint64_t deadline, struct err *err)
+{
+	struct fake_node *fake = fake_of(client->node);
+
+	if (fake_peers_ask(client->node, deadline, err))
+		return -1;
+	if (id != FAKE_OLD_MEMBER || !text_same(peer_urls, fake->member->peer_url))
+		broken(fake, "a member gets the address of another");
+	fake->machine->has_old_url = false;
 	return fake_peers_ask(client->node, deadline, err);
 }
 

@@ -3,6 +3,7 @@
  * them.  e2e/scripts.bats runs the real scripts.
  */
 #include "base/mem.h"
+#include "fake_data.h"
 #include "fake_files.h"
 #include "fake_node.h"
 #include "service/park_manifest.h"
@@ -54,6 +55,19 @@ void fake_repair_make(struct fake_world *world, bool only_manifests)
 		if (!only_manifests)
 			add_keys(arena, &world->nodes[i], i == 0, node);
 	}
+}
+
+void fake_repair_bring_data(struct fake_world *world)
+{
+	struct arena *arena = world->cluster.arena;
+	struct tree **files = &world->repair->nodes[0].run_files;
+
+	fake_data_write(world->nodes[0].root, "/var/lib/moved", NULL, FAKE_TOKEN, world->initial,
+			"cp-1", false);
+	*files = tree_without(arena, *files, " " REPAIR_NOTES " ");
+	tree_set_string(arena, *files, REPAIR_NOTES,
+			"{\"restarts\": \"etcd\", \"atOnce\": true, \"downtime\": true, "
+			"\"dataFrom\": \"/var/lib/moved\"}");
 }
 
 static const char *kept_path(struct arena *arena, const struct fake_node *fake, const char *path)

@@ -1,6 +1,7 @@
 #include "matrix.h"
 
 #include "fake_clock.h"
+#include "fake_files.h"
 #include "fake_journal.h"
 #include "matrix_case.h"
 
@@ -208,6 +209,19 @@ static void must_play(struct stage *stage, const char *playbook, const char *tok
 	}
 }
 
+static void lock_for_whole(struct fake_world *world)
+{
+	static const char text[] = "run " FAKE_RUN " since then by test\n";
+
+	for (size_t i = 0; i < world->count; i++) {
+		scoped(mem) char *runs = mem_printf("%s" RUNS, world->nodes[i].root);
+		scoped(mem) char *lock = mem_printf("%s/lock", runs);
+		fake_make_dirs(runs);
+		fake_write(lock, text, strlen(text), 0600);
+	}
+	world->is_part = true;
+}
+
 static void stage_open(struct stage *stage, const struct matrix *matrix)
 {
 	*stage = (struct stage){ .matrix = matrix, .arena = arena_new() };
@@ -236,6 +250,14 @@ static void stage_open(struct stage *stage, const struct matrix *matrix)
 		stage->old_data = FAKE_OLD_TOKEN;
 	else if (!stage->world.catches_up && !drill)
 		must_play(stage, "restore", FAKE_TOKEN);
+	if (matrix->brings_data) {
+		fake_repair_bring_data(&stage->world);
+		stage->new_data = FAKE_TOKEN;
+	}
+	if (matrix->is_part)
+		lock_for_whole(&stage->world);
+	for (size_t i = 0; i < matrix->nodes; i++)
+		stage->world.machines[i].has_old_url = plays(stage, "repair-address");
 	fake_world_save(&stage->world, &stage->first);
 	stage->before = fake_world_tree(&stage->world);
 	must_play(stage, matrix->playbook, stage->new_data);

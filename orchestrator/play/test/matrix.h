@@ -20,6 +20,8 @@ struct matrix {
 	bool down;         /* the run finds the cluster without a quorum */
 	bool joins;        /* its one node joins two peers that serve */
 	bool brings_files; /* see fake_repair_make() */
+	bool brings_data;  /* see fake_repair_bring_data() */
+	bool is_part;      /* it borrows the locks of its whole */
 	bool journal;      /* the fault is a full disk under the journal */
 	/* the run was killed, and the faults are where another process takes it over */
 	bool taken;

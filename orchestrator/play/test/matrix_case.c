@@ -87,6 +87,19 @@ static bool same_tree(const struct stage *stage, struct tally *tally, const char
 	return report_failure(stage, tally, when, what, message);
 }
 
+/* What a run that is done has left out, beside files; NULL: nothing. */
+static const char *find_omission(const struct stage *stage)
+{
+	for (size_t i = 0; i < stage->book.count; i++)
+		if (matrix_step_bit(stage->book.steps[i].type) &
+		    ~stage->world.machines[0].delegated)
+			return stage->book.steps[i].type->name;
+	for (size_t i = 0; i < stage->world.count; i++)
+		if (stage->world.machines[i].has_old_url)
+			return "a peer URL";
+	return NULL;
+}
+
 /* The nodes are what the outcome says: all as before, or all as after. */
 static bool check_outcome(struct stage *stage, struct tally *tally, const char *when,
 			  const struct run_result *result)
@@ -107,6 +120,8 @@ static bool check_outcome(struct stage *stage, struct tally *tally, const char *
 	if (!fake_world_serves(world, done ? stage->new_data : stage->old_data))
 		return report_failure(stage, tally, when, "not every node serves",
 				      result->err.text);
+	if (done && find_omission(stage))
+		return report_failure(stage, tally, when, "left out", find_omission(stage));
 	if (done && fake_world_alarmed(world))
 		return report_failure(stage, tally, when, "the alarm still stands",
 				      result->err.text);
@@ -160,6 +175,8 @@ static bool recover_unknown(struct stage *stage, struct tally *tally, bool undo)
 	if (!undo) {
 		matrix_context(world, &stage->book);
 		memcpy(world->ctx.run, NEXT_RUN, sizeof(NEXT_RUN));
+		if (world->is_part)
+			snprintf(world->ctx.run, RUN_ID_SIZE, FAKE_RUN "-0b0b");
 		struct run_result result =
 			matrix_run(world, &stage->book, RUN_PLAYBOOK, NULL, &watch);
 		return result.outcome == matrix_good_end(stage) &&

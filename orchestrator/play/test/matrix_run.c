@@ -3,6 +3,7 @@
 #include "etcd/etcd_alarm.h"
 #include "etcd/etcd_records.h"
 #include "fake_data.h"
+#include "fake_files.h"
 #include "run/run.h"
 #include "steps/catch_up.h"
 
@@ -103,9 +104,9 @@ void matrix_context(struct fake_world *world, const struct playbook *book)
 	name_holder(world);
 	ctx->repair = world->repair;
 	ctx->new_files = world->repair != NULL;
-	ctx->partial = text_among(book->name, " repair-files repair-certs ");
+	ctx->partial = text_among(book->name, " repair-files repair-certs repair-address ");
 	ctx->alone = world->join != NULL;
-	if (world->join || text_among(book->name, " repair-files repair-certs ")) {
+	if (world->join || text_among(book->name, " repair-files repair-certs repair-address ")) {
 		memcpy(ctx->run, FAKE_RUN, sizeof(FAKE_RUN));
 		memcpy(ctx->token, FAKE_TOKEN, sizeof(FAKE_TOKEN));
 		ctx->target_run = NULL;
@@ -127,6 +128,13 @@ void matrix_context(struct fake_world *world, const struct playbook *book)
 		ctx->rebuild = world->rebuild;
 		if (world->catches_up)
 			ctx->catch_up_after = fake_data_mark();
+	}
+	if (world->is_part)
+		snprintf(ctx->run, RUN_ID_SIZE, FAKE_RUN "-0a0a");
+	if (text_same(book->name, "repair-address")) {
+		struct tree *moves = tree_map(world->cluster.arena);
+		tree_set_bool(world->cluster.arena, moves, "serverMoved", true);
+		ctx->moves = moves;
 	}
 	if (survives) {
 		struct tree *survivor = tree_map(world->cluster.arena);
@@ -276,6 +284,21 @@ static enum play_outcome play_how(struct play *play, enum run_kind how, struct w
 		       : outcome;
 }
 
+/* The parts have matrices of their own.  This only notes that they had their turn under the locks. */
+static int delegate(void *arg, const struct step_type *step, struct err *err)
+{
+	struct fake_world *world = arg;
+
+	(void)err;
+	for (size_t i = 0; i < world->count; i++) {
+		scoped(mem) char *lock = mem_printf("%s" LOCK_FILE, world->nodes[i].root);
+		if (!fake_exists(lock))
+			return 0;
+	}
+	world->machines[0].delegated |= matrix_step_bit(step);
+	return 0;
+}
+
 static struct run_result play_here(struct fake_world *world, const struct playbook *book,
 				   enum run_kind how, struct watch *watch)
 {
@@ -284,6 +307,8 @@ static struct run_result play_here(struct fake_world *world, const struct playbo
 			     .ctx = &world->ctx,
 			     .fleet = fleet_new(world->fleet_nodes, world->count),
 			     .journal = open_journal(world, how),
+			     .delegate = delegate,
+			     .delegate_arg = world,
 			     .events = { .arg = watch,
 					 .step_begins = on_begin,
 					 .step_ended = on_end,

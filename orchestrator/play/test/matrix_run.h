@@ -65,6 +65,12 @@ void matrix_book_as(struct arena *arena, const char *name, bool down, struct pla
  */
 void matrix_context(struct fake_world *world, const struct playbook *book);
 
+/* For fake_machine.delegated. */
+static inline unsigned matrix_step_bit(const struct step_type *step)
+{
+	return step->is_delegated ? 1u << (step - step_types) % 32 : 0;
+}
+
 struct run_result {
 	enum play_outcome outcome;
 	bool killed, disk_full;

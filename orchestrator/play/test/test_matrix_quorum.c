@@ -27,6 +27,21 @@ static void test_faults(void)
 	}
 }
 
+/* A host whose API server uses several members is locked by the whole, and joins as a part. */
+static void test_faults_of_a_part(void)
+{
+	const size_t stride = getenv("LONG") ? 1 : 11;
+	const struct matrix all[] = {
+		{ "repair-node", .nodes = 1, .joins = true, .is_part = true, .stride = stride },
+		{ "repair-node", .nodes = 1, .joins = true, .is_part = true, .undo = true,
+		  .stride = stride },
+	};
+	size_t cases = 0;
+
+	for (size_t i = 0; i < LENGTH(all); i++)
+		CHECK_INT(matrix_play(&all[i], &cases), 0);
+}
+
 static void test_the_plan_must_hold(void)
 {
 	static const struct {
@@ -66,4 +81,4 @@ static void test_the_plan_must_hold(void)
 	}
 }
 
-TESTS(TEST(test_faults), TEST(test_the_plan_must_hold))
+TESTS(TEST(test_faults), TEST(test_faults_of_a_part), TEST(test_the_plan_must_hold))

@@ -16,13 +16,16 @@ static void test_all(void)
 	const struct matrix all[] = {
 		{ "repair-files", .nodes = 2, .stride = stride, .again = 24 },
 		{ "repair-files", .nodes = 2, .undo = true, .stride = stride },
+		{ "repair-files", .nodes = 1, .brings_data = true, .stride = stride },
+		{ "repair-address", .nodes = 1, .stride = stride, .again = 24 },
 		/* only with LONG */
 		{ "repair-certs", .nodes = 2, .stride = 7 },
+		{ "repair-address", .nodes = 2, .stride = 7 },
 		{ "restore", .nodes = 1, .alarm = true, .stride = 7, .again = 12 },
 	};
 	size_t cases = 0;
 
-	for (size_t i = 0; i < (getenv("LONG") ? 4u : 2u); i++) {
+	for (size_t i = 0; i < (getenv("LONG") ? LENGTH(all) : 4); i++) {
 		struct matrix matrix = all[i];
 		matrix.brings_files = true;
 		CHECK_INT(matrix_play(&matrix, &cases), 0);

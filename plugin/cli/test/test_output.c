@@ -363,6 +363,9 @@ static void test_node_lines(void)
 	struct progress progress;
 
 	progress_begin(&progress, NULL, false);
+	static struct cluster two = { .count = 2, .members = { { .node = "a" }, { .node = "b" } } };
+	static struct play_node hosts[2];
+	progress.ctx = &(struct play_ctx){ .cluster = &two, .nodes = hosts };
 	const struct play_events events = progress_events(&progress);
 	take_begin(stderr);
 	events.step_begins(events.arg, 3, 16, &step, false);
@@ -370,8 +373,8 @@ static void test_node_lines(void)
 	events.node_ended(events.arg, &step, &slow, 10000, NULL);
 	events.node_ended(events.arg, &step, &failed, 1, &err);
 	const char *said = take_end(stderr);
-	CHECK_HAS(said,
-		  " stopping etcd\n... cp-2: stopping etcd took 10.0 s\nstop-etcd cp-3 failed");
+	CHECK_HAS(said, " stopping etcd (a, b)\n... cp-2: "
+			"stopping etcd took 10.0 s\nstop-etcd cp-3 failed");
 	CHECK(!strstr(said, "cp-1"));
 
 	/* Nothing is said of a step that is repeated, is bookkeeping, or has nothing to do. */

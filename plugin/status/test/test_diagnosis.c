@@ -216,7 +216,11 @@ static void test_runs(void)
 	EXPECT(&f, "run: resume r1!");
 	f.run.loses_writes = false;
 	f.run.replaces_data = true; /* under a quorum that serves */
+	EXPECT(&f, "run: resume r1 --undo");
+	f.run.is_dead = false;
 	EXPECT(&f, "run: resume r1!");
+	f.run.is_dead = f.run.is_own_quorum = true;
+	EXPECT(&f, "run: resume r1");
 	f.run = (struct run_facts){ .name = "r1" }; /* of another machine */
 	EXPECT(&f, "run: resume r1!");
 	f.run.is_alive = true;

@@ -1,4 +1,5 @@
 # A node whose disks lose their power, are not mounted, or are nearly full.
+# needs: xfsprogs
 
 load lib/test
 load lib/disks
@@ -77,4 +78,60 @@ restorable_node() {
 	run -0 on_node restore "$WORK/s.db" --dry-run=server
 	in_node umount -l "$NODE"
 	assert_unmounted_disk_is_seen "$NODE"
+}
+
+@test "a snapshot remembers a disk that was mounted by hand, and the hint's way out works" {
+	node_prepare
+	own_disk 400M
+	etcd_start
+	sshd_start
+	node_restorable
+	on_node save --to "$WORK/store" --plaintext
+	etcd_stop
+	in_node umount "$NODE/etcd-data"
+	run -1 --separate-stderr on_node recover --from "$WORK/store" --dry-run=client -o json
+	assert_json '.findings | length == 1 and (.[0].problem | test("etcd-data is not mounted"))'
+	run -1 on_node restore latest --from "$WORK/store" --yes
+	assert_line --regexp "^error: cp-1: the disk of $NODE/etcd-data is not mounted"
+	assert_equal "$(in_node ls -A "$NODE/etcd-data")" ''
+	[[ $output =~ mount\ --rbind\ [^\ ]+\ [^\ ]+data ]]
+	in_node sh -c "${BASH_REMATCH[0]}"
+	run -0 on_node restore latest --from "$WORK/store" --dry-run=server
+}
+
+@test "a disk that gives errors has not lost its data, and is not written to" {
+	node_prepare
+	truncate -s 600M "$WORK/etcd.img"
+	mkfs.xfs -q "$WORK/etcd.img" # after a shutdown, ext4 still lists its files
+	mkdir "$NODE/etcd-data"
+	mount -o loop "$WORK/etcd.img" "$NODE/etcd-data"
+	defer umount -l "$NODE/etcd-data"
+	etcd_start
+	sshd_start
+	node_restorable
+	on_node save "$WORK/s.db"
+	etcd_stop
+	cut_power nothing "$NODE/etcd-data"
+	run -1 --separate-stderr on_node recover --from "$WORK/s.db" --dry-run=client -o json
+	assert_json '.findings | map(.problem) == ["on cp-1, a disk cannot be read"]'
+	assert_json '.findings[0] | .remedy == null and (.evidence[0] | test("Input/output error"))'
+	run -1 on_node restore "$WORK/s.db" --yes
+	assert_line --regexp '^error: cp-1: .*Input/output error'
+	run on_node status
+	refute_output --regexp 'data is missing|lost its data'
+}
+
+@test "status names what a failed defragmentation has left, and defrag removes only that" {
+	local snap
+	node_start
+	snap=$NODE/etcd-data/member/snap
+	echo copy | tee "$snap"/db.tmp.{1,2,mine}
+	exec 8<"$snap/db.tmp.2"
+	flock 8 # as etcd does while it writes its copy
+	run on_node status
+	assert_line --regexp "safe to delete.*: $snap/db.tmp.1\$"
+	run -0 on_node defrag --dry-run=server
+	assert [ -e "$snap/db.tmp.1" ]
+	run -0 on_node defrag
+	assert_equal "$(cd "$snap" && echo *)" 'db db.tmp.2 db.tmp.mine'
 }

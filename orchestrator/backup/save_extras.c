@@ -4,6 +4,7 @@
 #include "cluster/encryption_keys.h"
 #include "kube/stored_object.h"
 #include "pki/collect.h"
+#include "service/disks.h"
 
 enum { FINGERPRINTS_MS = 20 * 1000, PKI_MS = 120 * 1000, ETCD_MS = 10 * 1000 };
 
@@ -22,10 +23,24 @@ static bool was_read(const struct host *found)
 	return found->read || found->has_api;
 }
 
+/* A job does not see the mounts of its host.  The snapshot is good without them. */
+static void read_mounts(struct node *node, struct discovery *d)
+{
+	const struct host *host = &d->hosts[node->index];
+	struct err why = ERR_INIT;
+
+	if (d->no_ssh || !host->read)
+		return;
+	if (disks_read_mounts(node, &d->cluster.members[node->index], host->arena,
+			      deadline_in(FINGERPRINTS_MS), &why))
+		log_at(1, "%s: %s", node->name, why.text);
+}
+
 static int read_fingerprints(struct node *node, void *arg, struct err *err)
 {
 	struct extras_job *job = arg;
 
+	read_mounts(node, job->found);
 	return pki_fingerprints_read(node, &job->found->hosts[node->index],
 				     deadline_in(FINGERPRINTS_MS),
 				     &job->extras->fingerprints[node->index], err);

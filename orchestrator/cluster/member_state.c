@@ -7,7 +7,8 @@ bool etcd_log_blames_data(const char *line)
 {
 	static const char *const of_machine[] = { "no space left",          "permission denied",
 						  "read-only file system",  "too many open files",
-						  "cannot allocate memory", "already locked" };
+						  "cannot allocate memory", "already locked",
+						  "input/output error" };
 	static const char *const of_data[] = { "crc mismatch",
 					       "wal: ",
 					       "walpb: ",

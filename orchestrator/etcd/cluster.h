@@ -38,9 +38,11 @@ struct member {
 	const char *data_flag;      /* --data-dir, as etcd sees it */
 	const char *data_dir; /* the same as a path on the node, through volumeMount and hostPath */
 	const char *wal_dir;  /* --wal-dir as a path on the node */
-	const char *unit;     /* the systemd unit that runs it; NULL: a static pod does */
-	const char *program;  /* that the unit starts */
-	const char *user;     /* as which the unit runs; NULL: root */
+	/* Only in metadata: the mount points of the file systems that these two were on. */
+	const char *data_mount, *wal_mount;
+	const char *unit;    /* the systemd unit that runs it; NULL: a static pod does */
+	const char *program; /* that the unit starts */
+	const char *user;    /* as which the unit runs; NULL: root */
 	const char *image;
 	const char *image_id; /* of the running container; NULL without the API */
 	const char *host_key; /* of the node's sshd, after it was checked: "ssh-ed25519 AAAA..." */

@@ -393,14 +393,17 @@ int node_read_clock(struct node *node, uint64_t deadline, uint64_t *now, struct 
 int node_exists(struct node *node, const char *path, uint64_t deadline, bool *found,
 		struct err *err)
 {
-	int status = 0;
+	scoped(buf) struct buf answer = BUF_INIT(ERRORS_MAX);
 
-	if (node_try(node, argv("test", "-e", path), deadline, NULL, &status, err))
+	node->read_only = true;
+	int failed = node_run(node, argv(SH(exist), path), deadline, &answer, err);
+	node->read_only = false;
+	if (failed)
 		return -1;
-	if (status > 1)
-		return err_set(err, ERR_REMOTE, "test -e %s: exit %d", path, status);
-	*found = status == 0;
-	return 0;
+	*found = text_same(buf_str(&answer), "0\nend\n");
+	if (*found || text_same(buf_str(&answer), "end\n"))
+		return 0;
+	return err_set(err, ERR_REMOTE, "the node did not say whether %s exists", path);
 }
 
 int node_move(struct node *node, const char *from, const char *to, uint64_t deadline,

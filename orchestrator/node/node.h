@@ -191,7 +191,7 @@ int node_sha256(struct node *node, const char *path, uint64_t deadline, char out
 /* The node's time of day, in seconds since 1970. */
 int node_read_clock(struct node *node, uint64_t deadline, uint64_t *now, struct err *err);
 
-/* *found: whether path exists.  A dangling link does not. */
+/* *found: whether path exists.  A dangling link does not.  -1 also if that cannot be read. */
 int node_exists(struct node *node, const char *path, uint64_t deadline, bool *found,
 		struct err *err);
 

@@ -15,8 +15,8 @@ extern const char script_addresses[], script_can_hang_up[], script_control_plane
 	script_compressed_grpc[], script_pod_log[], script_pod_signs[], script_read_texts[],
 	script_relay_fetch[], script_relay_offer[], script_scratch_make[], script_scratch_run[],
 	script_sha256[], script_unit_log[], script_decompress[], script_decompressor[],
-	script_wal_head[], script_wal_rest[], script_wals_before[], script_unmounted[],
-	script_durably[];
+	script_wal_head[], script_wal_rest[], script_wals_before[], script_hidden_data[],
+	script_durably[], script_mount_points[], script_defrag_remains[];
 /* for a rebuild or a repair */
 extern const char script_copy_directory[], script_copy_from_image[], script_drop_files[],
 	script_in_use[], script_kubeadm[], script_listeners[], script_missing_images[],

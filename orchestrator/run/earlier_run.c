@@ -1,6 +1,7 @@
 #include "run/earlier_run.h"
 
 #include "cluster/premises.h"
+#include "service/disks.h"
 
 enum { ASK_MS = 30 * 1000 };
 
@@ -292,6 +293,9 @@ static int check_lock_on_node(struct node *node, void *arg, struct err *err)
 	const struct take_over *take_over = arg;
 	bool ours;
 
+	/* Without the disk, the steps would take the run's data for gone, and start etcd on none. */
+	if (disks_check(node, play_node(take_over->ctx, node)->member, deadline_in(ASK_MS), err))
+		return -1;
 	if (!probe_lock(node, take_over->ctx, deadline_in(ASK_MS), &ours, err))
 		return 0;
 	if (!take_over->undo || err->code != ERR_UNSAFE)

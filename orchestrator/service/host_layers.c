@@ -1,7 +1,7 @@
 #include "service/host_layers.h"
 
-#include "node/quote.h"
 #include "node/scripts.h"
+#include "service/disks.h"
 #include "service/service.h"
 
 #include <stdlib.h>
@@ -23,7 +23,8 @@ static struct fault judge_disk(const struct line *l)
 		TEXT(l, "the file system of %s is %s", l->subject, l->state), l->quotation,
 		text_same(l->state, "full")
 			? TEXT(l,
-			       "make room, but delete none of etcd's files.  On that node: "
+			       "make room, but delete none of etcd's files other than "
+			       "member/snap/db.tmp.*.  On that node: "
 			       "journalctl --vacuum-size=100M; df -h %s; df -i %s",
 			       l->subject, l->subject)
 			: TEXT(l,
@@ -142,54 +143,15 @@ void host_layers_parse(const char *text, uint64_t now, struct arena *arena, stru
 	}
 }
 
-int host_layers_check_mounts(struct node *node, const struct member *member, struct arena *arena,
-			     uint64_t deadline, struct fault *out, struct err *err)
-{
-	scoped(buf) struct buf text = BUF_INIT(NODE_OUTPUT_MAX);
-
-	*out = (struct fault){ .problem = NULL };
-	if (node_run(node, argv(SH(unmounted), member->data_dir, member->wal_dir), deadline, &text,
-		     err))
-		return -1;
-	buf_trim(&text);
-	if (!text.len)
-		return 0;
-	const char *point = arena_printf(arena, "%.*s", QUOTATION_MAX, buf_str(&text));
-	scoped(buf) struct buf word = BUF_INIT(8 * QUOTATION_MAX);
-	quote_word(point, &word);
-	out->problem = arena_printf(arena, "the disk of %s is not mounted", point);
-	out->evidence = "/etc/fstab or a mount unit has it, and etcd's data belongs on it";
-	/* systemd takes SIGTERM for a clean end, after which it may not start etcd again. */
-	const char *restart =
-		member->unit
-			? arena_printf(arena, "systemctl restart %s && pkill -x kube-apiserver",
-				       member->unit)
-			: "pkill -x 'etcd|kube-apiserver'";
-	out->advice = arena_printf(arena,
-				   "if the disk is gone for good, remove its entry.  Otherwise the "
-				   "data may be intact on it.  Mounting it hides what etcd has "
-				   "written without it, so if the cluster has served since, first "
-				   "save a snapshot.  Then, on that node: systemctl start %s && %s",
-				   buf_str(&word), restart);
-	return 0;
-}
-
 int host_layers_read(struct node *node, const struct member *member, struct arena *arena,
 		     uint64_t deadline, struct host_layers *out, struct err *err)
 {
 	scoped(buf) struct buf text = BUF_INIT(NODE_OUTPUT_MAX);
 	const char *data_dir = member && member->data_dir ? member->data_dir : "";
 	const uint64_t now = now_unix();
-	struct fault unmounted;
 
 	if (node_run(node, argv(SH(host_layers), node->name, data_dir), deadline, &text, err))
 		return -1;
 	host_layers_parse(buf_str(&text), now, arena, out);
-	if (!*data_dir)
-		return 0;
-	if (host_layers_check_mounts(node, member, arena, deadline, &unmounted, err))
-		return -1;
-	if (unmounted.problem) /* any other fault of that directory is one of the wrong disk */
-		out->faults[LAYER_DISK] = unmounted;
-	return 0;
+	return disks_find_hidden(node, member, arena, deadline, &out->faults[LAYER_MOUNT], err);
 }

@@ -10,6 +10,7 @@
 #include "node/node.h"
 
 enum host_layer {
+	LAYER_MOUNT, /* see disks.h: nothing can be said of etcd's data while this has a fault */
 	LAYER_DISK,
 	LAYER_CLOCK,
 	LAYER_ADDRESS, /* this one and the manifest are checked by start_check.h */
@@ -44,15 +45,6 @@ struct host_layers {
  */
 int host_layers_read(struct node *node, const struct member *member, struct arena *arena,
 		     uint64_t deadline, struct host_layers *out, struct err *err);
-
-/*
- * Fills *out if fstab or an enabled mount unit puts a file system at or above the member's data or
- * WAL directory, and nothing is mounted there; else its texts are NULL.  Such a directory looks
- * empty, and what is written to it is hidden by the next mount.  The strings are in the arena.
- * -1: as node_run.
- */
-int host_layers_check_mounts(struct node *node, const struct member *member, struct arena *arena,
-			     uint64_t deadline, struct fault *out, struct err *err);
 
 /* Fills *out from what scripts/host_layers.sh has printed at `now`, in seconds since 1970. */
 void host_layers_parse(const char *text, uint64_t now, struct arena *arena,

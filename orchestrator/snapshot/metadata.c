@@ -98,6 +98,8 @@ static const struct field member_fields[] = {
 static const struct field node_fields[] = {
 	{ "dataDir", TEXT, NULLABLE, offsetof(struct member, data_dir) },
 	{ "walDir", TEXT, NULLABLE, offsetof(struct member, wal_dir) },
+	{ "dataMount", TEXT, OPTIONAL, offsetof(struct member, data_mount) },
+	{ "walMount", TEXT, OPTIONAL, offsetof(struct member, wal_mount) },
 	{ "caFile", TEXT, NULLABLE, offsetof(struct member, ca_file) },
 	{ "certFile", TEXT, NULLABLE, offsetof(struct member, cert_file) },
 	{ "keyFile", TEXT, NULLABLE, offsetof(struct member, key_file) },

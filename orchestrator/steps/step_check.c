@@ -4,7 +4,7 @@
  */
 #include "base/mem.h"
 #include "node/scripts.h"
-#include "service/host_layers.h"
+#include "service/disks.h"
 #include "service/probe.h"
 #include "service/start_check.h"
 #include "steps/join.h"
@@ -88,21 +88,6 @@ static int check_quota(struct node *node, const struct play_ctx *ctx, uint64_t d
 			member->unit ? member->unit : MANIFESTS "/etcd.yaml");
 }
 
-static int check_mounts(struct node *node, const struct member *member, uint64_t deadline,
-			struct err *err)
-{
-	scoped(arena) struct arena *arena = arena_new();
-	struct fault fault;
-
-	if (host_layers_check_mounts(node, member, arena, deadline, &fault, err))
-		return -1;
-	if (!fault.problem)
-		return 0;
-	err_set(err, ERR_UNSAFE, "%s: what is written there now would be hidden when it is",
-		fault.problem);
-	return err_hint(err, "%s", fault.advice);
-}
-
 /*
  * Root works in the member's directories: they must be on the right disk, and nobody else may be
  * able to replace them.
@@ -112,7 +97,7 @@ static int check_paths(struct node *node, const struct play_ctx *ctx, uint64_t d
 {
 	const struct member *member = play_node(ctx, node)->member;
 
-	if (member && check_mounts(node, member, deadline, err))
+	if (disks_check(node, member, deadline, err))
 		return -1;
 	return probe_safe_member(node, member, deadline, err);
 }

@@ -3,6 +3,7 @@
  * puts back and clean removes, and the run's directory.
  */
 #include "base/mem.h"
+#include "service/disks.h"
 #include "service/probe.h"
 #include "steps/paths.h"
 #include "steps/run_state.h"
@@ -126,6 +127,7 @@ int step_measure_old_data(struct node *node, const struct play_ctx *ctx, uint64_
 
 	self->old_data_bytes = self->old_data_time = 0;
 	if (check_finished(node, ctx, deadline, err) ||
+	    disks_check(node, self->member, deadline, err) ||
 	    each_kept(node, ctx, measure_old_data, deadline, err))
 		return -1;
 	return probe_safe_member(node, play_node(ctx, node)->member, deadline, err);

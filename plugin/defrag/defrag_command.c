@@ -9,6 +9,7 @@
 #include "etcd/etcd_metrics.h"
 #include "etcd/etcd_records.h"
 #include "plugin/cli/options.h"
+#include "service/disks.h"
 #include "service/probe.h"
 
 enum {
@@ -23,6 +24,7 @@ struct defrag {
 	struct etcd_status now[CLUSTER_MEMBERS_MAX], before[CLUSTER_MEMBERS_MAX];
 	uint64_t took_ms[CLUSTER_MEMBERS_MAX]; /* 0: not defragmented */
 	uint64_t compact_to;                   /* a revision; 0: etcd is not full */
+	struct defrag_remains remains[CLUSTER_MEMBERS_MAX];
 	bool has_locks;
 };
 
@@ -147,14 +149,45 @@ static int transfer_leadership(struct node *node, void *arg, struct err *err)
  * has no room for the next file of its WAL.
  */
 static int check_disk(struct node *node, const struct member *member, uint64_t in_use,
-		      struct err *err)
+		      uint64_t to_be_freed, struct err *err)
 {
+	const uint64_t needed = in_use + WAL_FILE_BYTES;
 	uint64_t available;
 
-	if (!probe_space(node, member->data_dir, in_use + WAL_FILE_BYTES, deadline_in(REQUEST_MS),
-			 &available, err))
+	if (needed <= to_be_freed || !probe_space(node, member->data_dir, needed - to_be_freed,
+						  deadline_in(REQUEST_MS), &available, err))
 		return 0;
 	return err_in(err, "for a copy of the live data");
+}
+
+static int find_remains(struct node *node, void *arg, struct err *err)
+{
+	struct defrag *defrag = arg;
+	const struct discovery *d = defrag->found;
+	const size_t i = node->index;
+
+	if (i >= d->cluster.count)
+		return 0;
+	return disks_find_remains(node, &d->cluster.members[i], d->hosts[i].arena,
+				  deadline_in(REQUEST_MS), &defrag->remains[i], err);
+}
+
+/* etcd leaves its copy behind if it runs out of room, or ends while it defragments. */
+static int remove_remains(struct node *node, void *arg, struct err *err)
+{
+	const struct defrag *defrag = arg;
+
+	if (find_remains(node, arg, err))
+		return -1;
+	const struct tree *paths = defrag->remains[node->index].paths;
+	for (const struct tree *at = paths ? paths->first : NULL; at; at = at->next) {
+		if (node_run(node, argv("rm", "-f", "--", at->text), deadline_in(REQUEST_MS), NULL,
+			     err))
+			return -1;
+		log_notice("Removed %s on %s, which a failed defragmentation had left.", at->text,
+			   node->name);
+	}
+	return 0;
 }
 
 static int check_planned_disk(struct node *node, void *arg, struct err *err)
@@ -162,7 +195,8 @@ static int check_planned_disk(struct node *node, void *arg, struct err *err)
 	const struct defrag *defrag = arg;
 	const size_t i = node->index;
 
-	return check_disk(node, &defrag->found->cluster.members[i], defrag->now[i].db_in_use, err);
+	return check_disk(node, &defrag->found->cluster.members[i], defrag->now[i].db_in_use,
+			  defrag->remains[i].bytes, err);
 }
 
 static int check_planned_disks(struct defrag *defrag, struct err *err)
@@ -188,7 +222,7 @@ static int defragment(struct node *node, void *arg, struct err *err)
 			etcd_compact(client, defrag->compact_to, deadline_in(timeout_ms), err)))
 		return -1;
 	if (etcd_status(client, deadline_in(REQUEST_MS), &status, err) ||
-	    check_disk(node, member, status.db_in_use, err))
+	    check_disk(node, member, status.db_in_use, 0, err))
 		return -1;
 	if (!etcd_defragment(client, deadline_in(timeout_ms), err))
 		return 0;
@@ -336,7 +370,8 @@ static int plan_defrag(struct operation_ctx *c, struct err *err)
 {
 	struct defrag *defrag = c->own;
 
-	if (discover(&c->opts->discover, NULL, c->view, err) || check_members(defrag, err))
+	if (discover(&c->opts->discover, NULL, c->view, err) || check_members(defrag, err) ||
+	    fleet_run(c->view->fleet, find_remains, defrag, NULL, err))
 		return -1;
 	memcpy(defrag->before, defrag->now, sizeof(defrag->now));
 	if (has_no_space_alarm(defrag) || !all_have_room(defrag))
@@ -344,7 +379,7 @@ static int plan_defrag(struct operation_ctx *c, struct err *err)
 	c->needs_no_question = !defrag->compact_to;
 	c->is_needless = true;
 	for (size_t i = 0; i < c->view->cluster.count; i++)
-		c->is_needless &= !needs_defrag(defrag, i);
+		c->is_needless &= !needs_defrag(defrag, i) && !defrag->remains[i].paths->first;
 	/* How much a compaction leaves is known only afterwards. */
 	return defrag->compact_to ? 0 : check_planned_disks(defrag, err);
 }
@@ -360,6 +395,11 @@ static void show_defrag(struct operation_ctx *c)
 			     "find what was deleted before.",
 			     has_no_space_alarm(defrag) ? "full" : "nearly full",
 			     (unsigned long long)defrag->compact_to);
+	for (size_t i = 0; i < c->view->cluster.count; i++)
+		if (defrag->remains[i].paths->first)
+			print_notice(
+				"On %s, %s that failed defragmentations have left will be removed.",
+				c->view->hosts[i].node.name, SIZE_TEXT(defrag->remains[i].bytes));
 	if (options_is_dry_run(c->opts) || c->is_needless)
 		print_members(defrag, true, NO_ERR);
 }
@@ -369,9 +409,12 @@ static int apply_defrag(struct operation_ctx *c, struct err *err)
 	struct defrag *defrag = c->own;
 
 	defrag->has_locks = true;
-	if (check_members(defrag, err))
+	if (check_members(defrag, err) ||
+	    fleet_run(c->view->fleet, remove_remains, defrag, NULL, err))
 		return -1;
 	const int failed = defragment_all(defrag, err);
+	if (failed) /* if this fails, too, status names what is left */
+		fleet_run(c->view->fleet, remove_remains, defrag, NULL, NO_ERR);
 	print_members(defrag, false, NO_ERR); /* the exit status is about etcd, not stdout */
 	if (failed || (!defrag->compact_to && !has_no_space_alarm(defrag)))
 		return failed;

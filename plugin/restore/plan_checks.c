@@ -4,10 +4,12 @@
 #include "cluster/cluster_uid.h"
 #include "cluster/etcd_versions.h"
 #include "cluster/fingerprints.h"
+#include "cluster/member_state.h"
 #include "cluster/signer_check.h"
 #include "plugin/restore/plan_document.h"
 #include "plugin/restore/restart_kubelets.h"
 #include "plugin/restore/with_files.h"
+#include "service/disks.h"
 
 static bool all_nodes_were_read(const struct discovery *discovery)
 {
@@ -167,6 +169,38 @@ static void check_unlisted_members(const struct plan_settings *settings,
 	preflight_add(p, "unlisted-members", &err);
 }
 
+struct saved_mounts {
+	const struct discovery *view;
+	const struct cluster *saved;
+};
+
+static int compare_mounts(struct node *node, void *arg, struct err *err)
+{
+	enum { ASK_MS = 30 * 1000 };
+	const struct saved_mounts *of = arg;
+	const struct host *host = &of->view->hosts[node->index];
+	struct fault fault;
+
+	if (!host->read || member_serves(host))
+		return 0;
+	if (disks_compare(node, &of->view->cluster.members[node->index], of->saved, host->arena,
+			  deadline_in(ASK_MS), &fault, err))
+		return -1;
+	return disks_refuse(&fault, err);
+}
+
+/* The playbook checks the mounts of fstab, for which it has the better hint. */
+static void check_saved_mounts(const struct metadata *metadata, const struct discovery *view,
+			       struct preflight *p)
+{
+	struct err err = ERR_INIT;
+
+	if (metadata && !p->first.code &&
+	    fleet_run(view->fleet, compare_mounts,
+		      &(struct saved_mounts){ view, &metadata->cluster }, NULL, &err))
+		preflight_add(p, "mounts", &err);
+}
+
 int preflight_restore(const struct plan_settings *settings, struct plan *plan,
 		      struct discovery *discovery, const struct playbook *book,
 		      struct preflight *out, struct err *err)
@@ -202,5 +236,6 @@ int preflight_restore(const struct plan_settings *settings, struct plan *plan,
 		preflight_add(out, "plan", &differs);
 	}
 	preflight_nodes(&plan->ctx, discovery, book, out);
+	check_saved_mounts(plan_metadata(plan), discovery, out);
 	return 0;
 }

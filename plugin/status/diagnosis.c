@@ -128,6 +128,11 @@ static struct finding *add_fault(struct rules *r, enum finding_kind kind,
 	return f;
 }
 
+static bool is_data_hidden(const struct host_facts *host)
+{
+	return host->layers[LAYER_MOUNT].problem;
+}
+
 static bool has_bad_files(const struct host_facts *host)
 {
 	return host->files.wrong || host->files.expired;
@@ -136,7 +141,7 @@ static bool has_bad_files(const struct host_facts *host)
 /* The lowest layer with a fault; LAYERS: none.  A clock that is off counts only as a cause. */
 static enum host_layer failed_layer(const struct host_facts *host)
 {
-	enum host_layer layer = LAYER_DISK;
+	enum host_layer layer = LAYER_MOUNT;
 
 	while (layer < LAYERS && (layer == LAYER_CLOCK || !host->layers[layer].problem))
 		layer++;
@@ -153,6 +158,19 @@ static bool is_explained(const struct host_facts *host)
 }
 
 /* --- the rules.  Each returns true if nothing more can be told until its finding is gone. */
+
+/* No run can be resumed without its disks, so after a power cut they come first. */
+static bool find_disks_of_run(struct rules *r)
+{
+	if (!r->facts->run.name || r->facts->run.is_alive)
+		return false;
+	EACH_HOST(h, r)
+		if (is_data_hidden(h))
+			add_fault(r, FINDING_HOST, h, &h->layers[LAYER_MOUNT])->may_pass = false;
+	if (r->out->count)
+		add_evidence(r, r->out->findings, NULL, r->facts->run.lock);
+	return r->out->count > 0;
+}
 
 static bool find_run(struct rules *r)
 {
@@ -266,7 +284,7 @@ static bool find_moved_data(struct rules *r)
 
 	if (r->facts->count != 1 || !is_in(h, STATE(EMPTIED) | STATE(UNKNOWN)) || h->data.is_unit ||
 	    !path || (h->member == MEMBER_UNKNOWN && h->files.source) || !text_ends(path, below) ||
-	    !is_newer_than_store(r, &h->data.aside) || failed_layer(h) == LAYER_DISK)
+	    !is_newer_than_store(r, &h->data.aside) || failed_layer(h) <= LAYER_DISK)
 		return false;
 	const char *directory = arena_strndup(r->arena, path, strlen(path) - strlen(below));
 	struct finding *f =
@@ -819,7 +837,7 @@ static bool find_broken_members(struct rules *r)
 		if (h->member == MEMBER_CORRUPT)
 			add_broken_member(r, h);
 	EACH_HOST(h, r)
-		if (is_in(h, IS_BROKEN & ~STATE(CORRUPT)))
+		if (is_in(h, IS_BROKEN & ~STATE(CORRUPT)) && !is_data_hidden(h))
 			add_broken_member(r, h);
 	return false;
 }
@@ -849,7 +867,7 @@ static bool find_deleted(struct rules *r)
 static bool find_vacant_nodes(struct rules *r)
 {
 	EACH_HOST(h, r) {
-		if (!is_in(h, IS_VACANT))
+		if (!is_in(h, IS_VACANT) || is_data_hidden(h))
 			continue;
 		const bool is_gone = h->member == MEMBER_GONE;
 		struct finding *f = add(r, is_gone ? FINDING_NODE : FINDING_MEMBER, h,
@@ -1040,6 +1058,7 @@ static bool find_endpoint(struct rules *r)
 
 /* In the order of the repairs: those that later ones need come first. */
 static bool (*const all_rules[])(struct rules *) = {
+	find_disks_of_run,
 	find_run,
 	find_split,
 	find_disks_and_clocks,

@@ -11,6 +11,7 @@
 #include "kube/write_trial.h"
 #include "pitr/wal_state.h"
 #include "plugin/status/diagnosis.h"
+#include "service/disks.h"
 #include "snapshot/database_copy.h"
 #include "steps/run_state.h"
 #include "store/catalog.h"
@@ -29,10 +30,11 @@ struct node_status {
 	uint64_t wal_first, wal_purged;
 	uint64_t archived; /* without a quorum: the last index that the store has of its timeline */
 	struct lock lock;
-	struct err lock_err;         /* why it could not be read */
-	bool run_replaces_data;      /* the run of that lock is a restore or a rollback */
-	bool run_rebuilds;           /* it is a rebuild */
-	bool run_catches_up;         /* it keeps what is written until etcd stops */
+	struct err lock_err;    /* why it could not be read */
+	bool run_replaces_data; /* the run of that lock is a restore or a rollback */
+	bool run_rebuilds;      /* it is a rebuild */
+	bool run_catches_up;    /* it keeps what is written until etcd stops */
+	struct defrag_remains remains;
 	bool run_has_swapped;        /* so a member that serves here has the new data */
 	bool run_is_decided;         /* it has passed its commit, or is being undone */
 	struct etcd_metrics metrics; /* all 0: not known */
@@ -57,6 +59,7 @@ struct node_status {
 
 /* The snapshots of this cluster in the store of --from; all NULL without --from. */
 struct backup_status {
+	const struct catalog_entry *with_mounts; /* the newest that says what the data lay on */
 	const char *url;
 	const char *error; /* why the store could not be read */
 	bool replaced; /* the cluster has a new identity: the entries below are of its old one */

@@ -192,6 +192,21 @@ static void advise_standbys(struct status *s)
 					    api_pods[k + 1], s->nodes[i].controller_ends[k]);
 }
 
+static void advise_remains(struct status *s, size_t i)
+{
+	const struct defrag_remains *remains = &s->nodes[i].remains;
+	const char *paths = NULL;
+
+	for (const struct tree *at = remains->paths ? remains->paths->first : NULL; at;
+	     at = at->next)
+		paths = arena_join_list(s->arena, paths, ", ", at->text);
+	if (paths)
+		add_advicef(s,
+			    "on %s, a failed defragmentation has left %s that is safe to delete, "
+			    "as defrag does: %s",
+			    s->found->hosts[i].node.name, SIZE_TEXT(remains->bytes), paths);
+}
+
 void status_note_unchecked(struct status *s, const char *fmt, ...)
 {
 	char text[1024];
@@ -207,6 +222,8 @@ void status_note_unchecked(struct status *s, const char *fmt, ...)
 void status_advise(struct status *s)
 {
 	add_advice(s, s->endpoint_note);
+	for (size_t i = 0; i < s->found->cluster.count; i++)
+		advise_remains(s, i);
 	advise_standbys(s);
 	advise_restore(s);
 	advise_span(s);

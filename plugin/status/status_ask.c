@@ -119,6 +119,9 @@ static void read_layers(struct node *node, struct arena *arena, struct node_stat
 
 	host_layers_read(node, member, arena, deadline_in(CHECKS_MS), &out->layers,
 			 &out->layers_err);
+	if (member && !out->layers_err.code)
+		disks_find_remains(node, member, arena, deadline_in(CHECKS_MS), &out->remains,
+				   &out->layers_err);
 	for (size_t i = 0; i < CONTROLLERS && !out->api_err.code; i++) {
 		controller.programs = argv(api_pods[i + 1]);
 		if (out->layers.controllers[i].has_manifest && !out->layers.controllers[i].runs &&
@@ -141,6 +144,9 @@ static int ask_node(struct node *node, void *arg, struct err *err)
 	if (!found->read && !found->has_api) {
 		own->has_api_role = found->no_member;
 		err_set(&own->api_err, ERR_KUBE, "%s", found->why_no_answer);
+		if (found->reached) /* it may only look blank */
+			disks_find_hidden(node, NULL, found->arena, deadline_in(CHECKS_MS),
+					  &own->layers.faults[LAYER_MOUNT], &own->layers_err);
 		return 0;
 	}
 	if (found->read && member_runs(found) && s->backup.url)

@@ -27,6 +27,8 @@ static void find_snapshots(const struct metadata *own, const struct catalog *cat
 		    entry->metadata.cluster.id == own->cluster.id &&
 		    (!out->furthest || entry->metadata.revision > out->furthest->metadata.revision))
 			out->furthest = entry;
+		if (!out->with_mounts && entry->metadata.cluster.members[0].data_mount)
+			out->with_mounts = entry;
 		if (entry->report_error && !out->report_unreadable)
 			out->report_unreadable = entry;
 		if (entry->drilled && entry->state == CATALOG_OK &&

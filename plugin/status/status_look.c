@@ -369,6 +369,28 @@ static void look_at_timeline(const struct status_settings *settings, struct stat
 		fleet_run_on(s->found->fleet, order[0], compare_timeline, s, NO_ERR);
 }
 
+static int compare_mounts(struct node *node, void *arg, struct err *err)
+{
+	enum { ASK_MS = 30 * 1000 };
+	struct status *s = arg;
+	const struct host *host = &s->found->hosts[node->index];
+	struct fault *fault = &s->nodes[node->index].layers.faults[LAYER_MOUNT];
+
+	if (!host->read || member_serves(host) || fault->problem)
+		return 0;
+	return disks_compare(node, &s->found->cluster.members[node->index],
+			     &s->backup.with_mounts->metadata.cluster, host->arena,
+			     deadline_in(ASK_MS), fault, err);
+}
+
+static void look_at_mounts(struct status *s)
+{
+	struct err why = ERR_INIT;
+
+	if (s->backup.with_mounts && fleet_run(s->found->fleet, compare_mounts, s, NULL, &why))
+		status_note_unchecked(s, "whether a disk is missing: %s", why.text);
+}
+
 int status_look(const struct status_settings *settings, struct status_look *look, struct err *err)
 {
 	const struct discover_settings *access = settings->discover;
@@ -392,6 +414,7 @@ int status_look(const struct status_settings *settings, struct status_look *look
 		return -1;
 	if (!s->backup.url || s->backup.error)
 		survey_files(s, NULL);
+	look_at_mounts(s);
 	look_at_timeline(settings, s);
 	look_at_endpoint(access, look);
 	status_ask_objects(s);

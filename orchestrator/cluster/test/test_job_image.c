@@ -1,6 +1,7 @@
 /* test_job_image: a new host gets the image that its peers have kept. */
 #include "base/test/check.h"
 #include "cluster/job_image.h"
+#include "node/scripts.h"
 #include "node/test/node_dir.h"
 
 enum archive { ABSENT, UNREADABLE, READABLE };
@@ -16,8 +17,8 @@ static int answer(struct node *node, const char *const args[], const struct node
 	*status = 0;
 	if (input)
 		loads++;
-	else if (text_same(args[0], "test"))
-		*status = archives[node->index] == ABSENT;
+	else if (text_same(args[2], script_exist))
+		buf_adds(out, archives[node->index] == ABSENT ? "end\n" : "0\nend\n");
 	else if (archives[node->index] == READABLE)
 		buf_adds(out, "\"io.containerd.image.name\":\"localhost/jobs:1\"");
 	else

@@ -407,7 +407,7 @@ static const struct known scripts[] = {
 	{ script_can_hang_up, do_nothing },   { script_hang_up, do_nothing },
 	{ script_pod_log, do_nothing },       { script_unit_log, do_nothing },
 	{ script_list_tools, do_list_tools }, { script_missing_programs, do_nothing },
-	{ script_unmounted, do_nothing },     { script_other_manifests, do_mentions },
+	{ script_hidden_data, do_nothing },   { script_other_manifests, do_mentions },
 	{ script_read_texts, do_texts },
 };
 

@@ -48,7 +48,7 @@ static void test_cleaned(void)
  */
 static void test_gone_on(void)
 {
-	const struct fake_answer unseen[] = { { "test -e", 1, NULL, ERR_INIT },
+	const struct fake_answer unseen[] = { { "/state.json", 0, "end\n", ERR_INIT },
 					      { "for p", 1, NULL, ERR_INIT },
 					      { .has = NULL } };
 	struct err err;

@@ -128,6 +128,19 @@ static void test_a_quorum_is_never_restored(void)
 			}
 }
 
+static void test_a_hidden_disk_is_the_only_finding(void)
+{
+	static const char *const clusters[] = { "E", "ESS", "DSS", "BSS", "XLD", "EEE" };
+
+	for (size_t i = 0; i < LENGTH(clusters); i++) {
+		BEGIN(clusters[i]);
+		f.hosts[0].layers[LAYER_MOUNT] = (struct fault){ "hidden", "why", "advice" };
+		EXPECT(&f, "host: -");
+		f.run = (struct run_facts){ .name = "r1", .is_dead = true };
+		EXPECT(&f, "host: -");
+	}
+}
+
 static void test_an_unreachable_node_needs_the_users_word(void)
 {
 	BEGIN("LUG");
@@ -345,9 +358,10 @@ static void test_etcds_last_line(void)
 		"failed to verify flags: --election-timeout[1ms] is too short"));
 }
 
-TESTS(TEST(test_members), TEST(test_a_quorum_is_never_restored),
-      TEST(test_an_unreachable_node_needs_the_users_word), TEST(test_successors),
-      TEST(test_a_pod_that_is_not_started_again), TEST(test_one_member_has_no_quorum_to_lose),
+TESTS(TEST(test_members), TEST(test_a_hidden_disk_is_the_only_finding),
+      TEST(test_a_quorum_is_never_restored), TEST(test_an_unreachable_node_needs_the_users_word),
+      TEST(test_successors), TEST(test_a_pod_that_is_not_started_again),
+      TEST(test_one_member_has_no_quorum_to_lose),
       TEST(test_a_stranger_is_not_made_a_control_plane_unasked), TEST(test_store), TEST(test_split),
       TEST(test_runs), TEST(test_files_come_before_the_data), TEST(test_objects), TEST(test_api),
       TEST(test_a_salvage_is_the_last_resort), TEST(test_data_that_was_moved),

@@ -175,7 +175,7 @@ DEB_BUILD := gcc make pkg-config libssh2-1-dev libuv1-dev libcurl4-openssl-dev l
              libyaml-dev libssl-dev libzstd-dev zlib1g-dev libexpat1-dev libc6-dev
 DEB_CHECK := clang clang-format clang-tidy cppcheck shellcheck
 # for the random disasters and the robustness test; each of the other tests names its own, see e2e/run-tests
-DEB_TEST  := openssh-server openssh-client openssl jq python3 curl procps age zstd iproute2 nftables
+DEB_TEST  := openssh-server openssh-client openssl jq python3 curl procps age zstd iproute2 nftables e2fsprogs
 SUDO      := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
 
 # announces and installs any listed packages that are missing
@@ -426,6 +426,7 @@ bench: deps all
 	$(call install,jq curl procps bc age zstd iproute2 openssh-server python3 awscli rclone)
 	$(call build,$(ETCD))
 	e2e/bench/against $(BUILD)/kubectl-etcd_backup $(BASE) $(RELEASED)
+	e2e/bench/syncs $(BUILD)/kubectl-etcd_backup 35351187
 	e2e/bench/disaster $(BUILD)/kubectl-etcd_backup 6b84f822
 	e2e/bench/quorum $(BUILD)/kubectl-etcd_backup f763618d
 	e2e/bench/diagnosis $(BUILD)/kubectl-etcd_backup

@@ -46,10 +46,32 @@ kill_at() {
 	kill_at build-survivor
 	XDG_STATE_HOME=$WORK/elsewhere run -0 on_nodes resume "$RUN" --yes
 	assert_all_is_back
-	run -0 on_nodes resume "$RUN" --yes # this machine's journal does not know of the joins
+	run -0 on_nodes resume "$RUN" --yes # this machine's journal does not know of its end
 	assert_output --partial 'What follows it is done now'
 	run -1 on_nodes rollback "$RUN" --yes
 	assert_output --partial 'had no quorum'
+}
+
+@test "killed between its joins and in one, it is still one run, which recover --yes finishes" {
+	damage_wal "$SECOND_NODE" "$THIRD_NODE"
+	background "$WORK/log" "$PLUGIN" repair quorum --yes --nodes "$NODES"
+	wait_for 300 "the first join" grep -q 'is a member again' "$WORK/log"
+	end_process "$PID"
+	assert grep -q "stopping etcd ($SECOND_NODE)" "$WORK/log"
+	run -0 --separate-stderr on_nodes runs -o json
+	assert_json '.items | map([.playbook, .needs]) == [["repair-quorum", "resume"]]'
+	RUN=$(jq -r '.items[0].run' <<<"$output")
+	run -1 plugin repair certs --yes --nodes "$NODES"
+	assert_output --partial "$RUN"
+
+	rm "$WORK/log"
+	background "$WORK/log" "$PLUGIN" -v1 resume "$RUN" --yes
+	reach start-learner
+	end_process "$PID"
+	run -0 on_nodes recover --yes
+	assert_all_is_back
+	plugin runs clean "$RUN" --yes
+	assert_equal "$(old_data)$(on_all 'ls -d /etc/kubernetes/etcd-backup/* 2>&-; true')" ''
 }
 
 @test "a member that cannot join leaves the API up, and the hint adds it later" {

@@ -106,7 +106,7 @@ class Cluster:
 
     def shell(self, *command, **options):
         """Calls a function of e2e/lib."""
-        script = """for name in base kind failures on-node applications; do
+        script = """for name in base kind failures on-node applications disks power; do
             . "e2e/lib/$name.bash"; done; "$@" """
         return run("bash", "-c", script, "bash", *command, **options, env=dict(
             os.environ, NODES=self.nodes_flag(), FIRST_NODE=self.first, WORK=STATE, CACHE=CACHE))

@@ -198,6 +198,7 @@ def stop_a_restore(round, nodes):
 
 
 def reboot(round, nodes):
+    round.cluster.shell("lose_power", nodes[0], timeout=300)
     run("docker", "restart", "-t", "0", nodes[0])
     eventually(120, on, nodes[0], "systemctl is-active ssh")
 

@@ -5,6 +5,7 @@
 load lib/test
 load servers/node
 load servers/apiserver
+load lib/question
 
 setup_file() {
 	node_prepare
@@ -600,6 +601,28 @@ put_widget() {
 	run -3 undelete secret/odd --yes
 	assert_line --regexp '^warning: secrets/odd .*removed again'
 	assert_equal "$(etcdctl get "/registry/secrets/$NS/odd" -w json | jq '.count // 0')" 0
+	wait_for 30 "a list of Secrets" n get secrets
+}
+
+has_key() { etcdctl get "$1" --keys-only | grep .; }
+
+@test "so is one that Ctrl-C keeps from being read back" {
+	local key=/registry/secrets/$NS/odd server
+	server=$(pgrep -f "kube-apiserver.*$NODE")
+	etcdctl put "$key" k8s:enc:aescbc:v1:key1:short
+	etcdctl del "$key"
+	defer etcdctl del "$key"
+	until_question undelete secret/odd -n "$NS" --nodes cp-1=127.0.0.1
+	defer kill -CONT "$server"
+	kill -STOP "$server"
+	sed -n "s/.*cluster's name (\(.*\)) to.*/\1/p" "$WORK/asking" >&5
+	wait_for 60 "the write" has_key "$key"
+	printf '\003' >&5
+	sleep 1
+	kill -CONT "$server"
+	await "$ASKING" "$WORK/asking"
+	assert_output --regexp 'removed again.*interrupted'
+	run ! has_key "$key"
 	wait_for 30 "a list of Secrets" n get secrets
 }
 

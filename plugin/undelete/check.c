@@ -171,7 +171,7 @@ static int remove_if_harmful(struct undelete *u, struct item *item, bool is_last
 		return err_in(err, "removing %s again", item->before.key);
 	item->removed = removal.revision;
 	if (item->removed && !item->was_leaving)
-		item->error = "the API server did not decrypt it, so it was removed again";
+		item->error = "the API server did not read it back, so it was removed again";
 	else if (item->removed)
 		item->error = arena_printf(
 			u->arena,
@@ -262,5 +262,23 @@ int undelete_check(struct undelete *u, uint64_t patience_ms, struct err *err)
 			return 0;
 		if (probe_pause(u->node, AGAIN_MS, err))
 			return -1;
+	}
+}
+
+void undelete_take_back_unread(struct undelete *u)
+{
+	for (size_t i = 0; i < u->items.count; i++) {
+		struct item *item = u->items.list[i];
+		struct err why = ERR_INIT;
+		if (!item->put_at || !item->api || item->was_read || item->removed)
+			continue;
+		if (remove_if_harmful(u, item, true, &why)) {
+			print_warning("what was put is not read back, and may break the lists of "
+				      "its resource: %s",
+				      why.text);
+			return;
+		}
+		if (item->removed)
+			print_warning("%s: %s", object_id_place(u->arena, &item->id), item->error);
 	}
 }

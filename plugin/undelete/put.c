@@ -263,6 +263,8 @@ int undelete_put(struct undelete *u, struct err *err)
 	const int failed = fleet_run_on(u->found.fleet, u->node->index, put_and_check, &run, err);
 
 	fleet_forget_cancel(u->found.fleet);
+	if (failed)
+		undelete_take_back_unread(u);
 	if (pause_end(u, &run.pause, &why))
 		print_warning("controllers start in half a minute: %s", why.text);
 	first_aid_end(u, failed ? FIRST_AID_FAILED : FIRST_AID_DONE);

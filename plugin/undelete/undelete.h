@@ -255,3 +255,9 @@ int undelete_check_etcd(struct undelete *u, struct err *err);
  * -1: only if the run must end (CANCELLED), or that removal fails.
  */
 int undelete_check(struct undelete *u, uint64_t patience_ms, struct err *err);
+
+/*
+ * For a run that ends before that check: removes each encrypted value that it has put, unless the
+ * API server reads it now.  It warns of those, and if it cannot remove one.
+ */
+void undelete_take_back_unread(struct undelete *u);

@@ -86,3 +86,24 @@ unfinished_run() {
 	run -1 on_node runs clean $RUN --yes
 	assert_output --partial "no node knows run $RUN"
 }
+
+@test "resume leaves the lock of a command that runs, and takes it once that is known to be dead" {
+	local lock=/etc/kubernetes/etcd-backup/lock
+	node_restorable
+	install /dev/stdin "$NODE/bin/df" <<-S
+		#!/bin/sh
+		while [ -e $lock ]; do touch $NODE/waits; sleep 0.1; done
+		exec /bin/df "\$@"
+	S
+	background "$WORK/log" "$PLUGIN" defrag --always --nodes cp-1=127.0.0.1
+	wait_for 60 "the lock" test -e "$NODE/waits"
+	run -1 on_node resume --yes
+	assert_line --regexp '^error: run defrag-.* is still going on'
+	XDG_STATE_HOME=$WORK/elsewhere run -1 on_node resume --yes
+	assert_line --regexp '^hint: .* resume defrag-'
+	assert in_node test -e $lock
+	end_process "$PID"
+	run -0 on_node resume --yes
+	run ! in_node test -e $lock
+	assert_equal "$(find "$XDG_STATE_HOME" -type f)" ''
+}

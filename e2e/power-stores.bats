@@ -32,7 +32,7 @@ assert_store_is_durable() {
 	on_node save --to "$1" --plaintext
 	assert_cut_changes_nothing
 	sleep 1 # snapshots are named by the second
-	on_node save --to "$1" --plaintext --keep-last 1
+	on_node save --to "$1" --plaintext --prune --keep-last 1
 	assert_cut_changes_nothing
 	assert_equal "$(find "$DISK/store" -name '*.db*' | wc -l)" 1
 }

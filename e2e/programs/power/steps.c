@@ -103,8 +103,8 @@ static void cut_power(void)
 		return;
 	for (size_t at = 0; before[at] == lab.on_disk[at]; at++)
 		line = before[at] == '\n' ? at + 1 : line;
-	fprintf(stderr, "%s: a cut in %s\n\tturns %.150s\n\tinto  %.150s\n", lab.book.name,
-		lab.last_step, before + line, lab.on_disk + line);
+	fprintf(stderr, "%s: a cut in %s changes %.*s\n", lab.book.name, lab.last_step,
+		(int)strcspn(before + line, " \n"), before + line);
 }
 
 static const char *current_step(void)
@@ -130,8 +130,9 @@ static bool is_work_in_progress(const char *step)
 static void sync_what_is_not_ours(void)
 {
 	fake_tick(&lab.world.nodes[0]);
-	if (lab.world.machines[0].etcd_pid != lab.etcd_pid ||
-	    (lab.world.ctx.drill && !lab.world.ctx.undoing))
+	const bool etcd_has_written = lab.world.machines[0].etcd_pid != lab.etcd_pid ||
+				      text_same(lab.last_step, "put-records");
+	if (etcd_has_written || (lab.world.ctx.drill && !lab.world.ctx.undoing))
 		sync_disk("/var");
 	lab.etcd_pid = lab.world.machines[0].etcd_pid;
 }

@@ -7,6 +7,7 @@
 #include "node/test/node_dir.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -309,8 +310,10 @@ static void do_stat(const struct command *c)
 
 static void do_touch(const struct command *c)
 {
-	if (has_dir(c, c->message[1]) && !fake_exists(c->message[1]))
-		fake_write(c->message[1], "", 0, 0600);
+	scoped(fd) int fd = open(c->message[1], O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+
+	if (fd < 0)
+		fail(c, c->message[1]);
 }
 
 static void do_nothing(const struct command *c)

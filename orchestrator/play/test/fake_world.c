@@ -211,7 +211,10 @@ void fake_world_reboot(struct fake_world *world)
 {
 	for (size_t i = 0; i < world->count; i++) {
 		struct fake_machine *m = &world->machines[i];
-		m->etcd_pid = m->api_pid = m->controllers[0] = m->controllers[1] = 0;
+		/* One that has lost its certificates is known by its number, and a reboot is no cure. */
+		if (m->etcd_pid != world->nodes[i].deaf_pid)
+			m->etcd_pid = 0;
+		m->api_pid = m->controllers[0] = m->controllers[1] = 0;
 		m->drill_etcd = m->drill_api = m->tool_pid = 0;
 		fake_unit_answer(&world->nodes[i], argv("systemctl", "daemon-reload"), NULL);
 		m->unit_stopped = fake_unit_is_held(&world->nodes[i]);

@@ -44,7 +44,7 @@ static void prepare(void)
 	if (!mkdtemp(root))
 		abort();
 	scoped(mem) char *path = mem_printf("%s/bin:%s/sys", root, root);
-	sh("mkdir sys && for p in sh env install rm mv dd test find grep; do "
+	sh("mkdir sys && for p in sh env install rm mv dd stat true find grep; do "
 	   "ln -s /usr/bin/$p sys/$p; done");
 	setenv("PATH", path, 1);
 }

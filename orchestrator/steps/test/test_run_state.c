@@ -315,9 +315,10 @@ static void test_lock(void)
 static void test_names(void)
 {
 	static const char *const good[] = { FAKE_RUN, "a", "0-0" };
-	static const char *const wrong[] = { "",    ".",   "..",       "../x",
-					     "a/b", "-a",  "a b",      "A",
-					     "a.b", "a\n", "\xc3\xa9", "01234567890123456789012a" };
+	static const char *const wrong[] = { "",     ".",        "..",
+					     "../x", "a/b",      "-a",
+					     "a b",  "A",        "a.b",
+					     "a\n",  "\xc3\xa9", "012345678901234567890123456a" };
 	scoped(arena) struct arena *arena = arena_new();
 	struct fake_world world;
 

@@ -22,7 +22,7 @@ enum { FILE_MAX = 1024 * 1024, WORDS_MAX = 48 };
 
 /* Flags of other programs that our messages and pages name.  --keep stands for all our rules. */
 static const char foreign_flags[] =
-	" keep etcd- vacuum-size "
+	" keep etcd- vacuum-size rbind "
 	/* etcd, etcdctl and etcdutl */
 	"cert-file command-timeout config-file data-dir dial-timeout force-new-cluster "
 	"initial-advertise-peer-urls initial-cluster initial-cluster-state listen-metrics-urls "

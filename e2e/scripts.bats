@@ -5,7 +5,7 @@
 # decompressor (test_upload.c), relay_offer and relay_fetch (test_relay.c), compress_small
 # (test_collect.c).
 # save-slow-link.bats runs compressed_grpc and file_through.
-# pitr.bats runs copy_etcd, and disks.bats unmounted.
+# pitr.bats runs copy_etcd, and disks.bats hidden_data, mount_points and defrag_remains.
 # etcd_units and unit_log need systemd: they are tested on the cluster.
 # rebuild.bats runs listeners and copy_from_image, and rebuild-more.bats set_server.
 # first-use.bats runs make_manifest, and schedule-cluster.bats load_image.
@@ -100,6 +100,22 @@ sleeper() {
 	put 'a b'
 	run -0 on_node exist no 'a b' '' bin
 	assert_output $'1\n3\nend'
+}
+
+@test "exist and wal_head do not take an error for absence" {
+	ln -s loop loop
+	run -1 on_node exist no loop/file
+	refute_line end
+	run -1 on_node wal_head loop
+}
+
+@test "durably syncs what exists, and fails if the command or the sync does" {
+	printf '#!/bin/sh\necho "$*" >synced; [ ! -e broken ]' >bin/sync
+	chmod +x bin/sync
+	run -7 on_node durably files 2 'a b' missing sh -c 'touch "a b"; exit 7'
+	assert_equal "$(<synced)" 'a b'
+	run -94 on_node durably file-systems 1 bin touch broken
+	assert_equal "$(<synced)" '-f bin'
 }
 
 @test "find_processes takes a process by its database, and not by its name alone" {

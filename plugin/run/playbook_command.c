@@ -25,7 +25,8 @@ const struct command playbook_command = {
 	.about = "Show the steps of a restore and of other runs",
 	.details = "Prints a built-in playbook.  NAME is restore, rebuild, repair-node, "
 		   "repair-blank,\n"
-		   "repair-quorum, repair-files, repair-certs, clean, drill or browse.",
+		   "repair-quorum, repair-files, repair-certs, repair-address, clean,\n"
+		   "drill or browse.",
 	.examples = "  # What does a restore do?\n"
 		    "  kubectl etcd-backup playbook show restore\n",
 	.run = cmd_playbook,

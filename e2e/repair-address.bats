@@ -16,12 +16,24 @@ setup() {
 	export ETCD_BACKUP_SSH_KNOWN_HOSTS=$WORK/known
 }
 
-assert_follows() {
+learn_host_keys() {
 	local node
 	for node in $(node_names); do
 		on "$node" "sed 's/^/$(address_of "$node") /' /etc/ssh/ssh_host_*.pub"
 	done >"$WORK/known"
-	plugin repair address --nodes "$NODES" --yes
+}
+
+# kill_at STEP ARGUMENT...
+kill_at() {
+	rm -f "$WORK/log"
+	background "$WORK/log" "$PLUGIN" -v1 "${@:2}" --yes --nodes "$NODES"
+	reach "$1"
+	end_process "$PID"
+}
+
+assert_follows() {
+	local node
+	assert_nothing_left
 	run -0 etcdctl_on "$FIRST_NODE" member list
 	for node in $(node_names); do
 		assert_line --partial "$node, https://$(address_of "$node"):2380"
@@ -35,6 +47,8 @@ assert_follows() {
 	old=$(address_of "$THIRD_NODE")
 	for new in "${old%.*}.223" "$old"; do
 		change_address "$THIRD_NODE" "$new"
+		learn_host_keys
+		on_nodes repair address --yes
 		assert_follows
 	done
 	assert_equal "$(old_data)" ''
@@ -48,8 +62,31 @@ assert_follows() {
 	for turn in 1 0; do
 		for i in 0 1 2; do change_address "${names[i]}" "${old[(i + turn) % 3]}"; done
 		wait_for 90 "the neighbours' caches" all_answer
+		learn_host_keys
+		if ((turn)); then
+			on_nodes repair address --yes
+		else # in the restore, which is a part of the run
+			kill_at start-etcd repair address
+			XDG_STATE_HOME=$WORK/elsewhere on_nodes resume --yes
+		fi
 		assert_follows
 	done
+	run -0 --separate-stderr on_nodes runs -o json
+	assert_json '.items | length == 2 and all(.playbook == "repair-address" and .state == "done")'
+}
+
+@test "a run makes way for repair address if a node has moved since it stopped" {
+	local old
+	old=$(address_of "$THIRD_NODE")
+	learn_host_keys
+	kill_at swap-data restore --at last
+	change_address "$THIRD_NODE" "${old%.*}.223"
+	learn_host_keys
+	run -4 on_nodes resume --yes
+	assert_line --regexp '^hint: .*repair address'
+	wait_for 120 "a quorum" etcdctl_on "$FIRST_NODE" endpoint health
+	on_nodes repair address --yes
+	assert_follows
 }
 
 all_answer() {

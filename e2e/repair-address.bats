@@ -75,6 +75,28 @@ assert_follows() {
 	assert_json '.items | length == 2 and all(.playbook == "repair-address" and .state == "done")'
 }
 
+@test "if the API refuses the new address, a resume gives the locks back, and another finishes" {
+	local old words
+	old=$(address_of "$THIRD_NODE")
+	k -n kube-system patch configmap kubeadm-config \
+		-p "{\"data\": {\"mark\": \"$old\"}, \"immutable\": true}"
+	change_address "$THIRD_NODE" "${old%.*}.224"
+	learn_host_keys
+	kill_at publish-moves repair address
+	run -3 on_nodes resume --yes
+	assert_nothing_left
+	read -r -a words < <(sed -n 's/^The repair is not complete.*etcd-backup //p' <<<"$output")
+	k -n kube-system get configmap kubeadm-config -o json | jq 'del(.immutable)' >"$WORK/map"
+	k replace --force -f "$WORK/map"
+	plugin "${words[@]}" --yes
+	run -0 k -n kube-system get configmap kubeadm-config -o 'jsonpath={.data.mark}'
+	assert_output "${old%.*}.224"
+	change_address "$THIRD_NODE" "$old"
+	learn_host_keys
+	on_nodes repair address --yes
+	assert_follows
+}
+
 @test "a run makes way for repair address if a node has moved since it stopped" {
 	local old
 	old=$(address_of "$THIRD_NODE")
@@ -87,6 +109,9 @@ assert_follows() {
 	wait_for 120 "a quorum" etcdctl_on "$FIRST_NODE" endpoint health
 	on_nodes repair address --yes
 	assert_follows
+	change_address "$THIRD_NODE" "$old"
+	learn_host_keys
+	on_nodes repair address --yes
 }
 
 all_answer() {

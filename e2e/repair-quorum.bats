@@ -74,6 +74,21 @@ kill_at() {
 	assert_equal "$(old_data)$(on_all 'ls -d /etc/kubernetes/etcd-backup/* 2>&-; true')" ''
 }
 
+@test "a node that is lost in its join does not keep the next one out" {
+	damage_wal "$SECOND_NODE" "$THIRD_NODE"
+	kill_at start-learner
+	RUN=$(head -n 1 <<<"$RUN") # the second line is its part
+	change_on "$SECOND_NODE" 'systemctl stop ssh' 'systemctl start ssh'
+	run -0 plugin resume "$RUN" --without "$SECOND_NODE" --yes
+	run -0 etcdctl_on "$FIRST_NODE" member list
+	assert_count 2 .
+	assert_line --regexp "$THIRD_NODE.*false"
+
+	on "$SECOND_NODE" 'systemctl start ssh'
+	TERM=dumb run -0 at_terminal "kind-$CLUSTER"$'\n'"kind-$CLUSTER" recover --nodes "$NODES"
+	assert_all_is_back
+}
+
 @test "a member that cannot join leaves the API up, and the hint adds it later" {
 	local words
 	damage_wal "$SECOND_NODE" "$THIRD_NODE"

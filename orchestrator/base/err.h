@@ -54,6 +54,7 @@ enum err_cause {
 	CAUSE_MISSING,     /* what was asked for does not exist */
 	CAUSE_BLANK,       /* a host has neither etcd nor any sign of a control plane */
 	CAUSE_NO_DATA_DIR, /* etcd's manifest is missing, or its --data-dir is on no hostPath */
+	CAUSE_UNFINISHED,  /* a repair has given its locks back, but still needs a resume */
 	CAUSE_NO_SPACE,    /* a disk is too full */
 	CAUSE_COMPACTED,   /* etcd no longer has that revision */
 	CAUSE_BEHIND,      /* the cache of the API server has not reached that revision */

@@ -29,7 +29,7 @@ static const struct run_type types[] = {
 	{ "repair-files", .spares_cluster = true, .done = "put back the files of" },
 	{ "repair-address", .spares_cluster = true,
 	  .done = "put the new addresses into the files of",
-	  .unready = "The cluster does not work yet: kubectl etcd-backup status shows why." },
+	  .unready = "kubectl etcd-backup status shows what else is wrong." },
 	{ "repair-certs", .spares_cluster = true, .done = "renewed the certificates of",
 	  .next = "If your own kubeconfig is a copy of admin.conf, it has the old certificate: "
 		  "copy /etc/kubernetes/admin.conf from one of these nodes again." },

@@ -116,8 +116,7 @@ static int restore_members(struct operation_ctx *c, struct err *err)
 	const struct found_run *run;
 	struct options restore;
 
-	parts_options(c->opts, &c->plan->ctx, (struct part_command){ "restore", .at = "last" },
-		      c->plan->arena, &restore);
+	parts_options(c, &c->plan->ctx, (struct part_command){ "restore", .at = "last" }, &restore);
 	if (!restore.discover.nodes)
 		return 0;
 	if (parts_find(&restore, &now, &run, err))
@@ -129,11 +128,8 @@ static int restore_members(struct operation_ctx *c, struct err *err)
 		return 0;
 
 	const int status = restore_run(&restore, NULL, err);
-	if (status && parts_was_cut_off(status, err->code)) {
-		err->code =
-			ERR_REMOTE; /* KUBE or ETCD would end the run while its part has the lock */
+	if (status && parts_was_cut_off(status, err->code))
 		return -1;
-	}
 	if (status)
 		c->plan->nodes[0].error = *err;
 	*err = ERR_INIT;

@@ -3,6 +3,7 @@
  * The diagnosis chooses that member.  Each join is a part of the run that is undone by itself, so
  * that a member that cannot join never takes the API down again.
  */
+#include "etcd/membership.h"
 #include "plugin/cli/options.h"
 #include "plugin/restore/new_base.h"
 #include "plugin/restore/plan_document.h"
@@ -222,6 +223,39 @@ static int check_survivor_serves(struct node *node, void *member, struct err *er
 	return status.leader ? 0 : err_set(err, ERR_ETCD, "it has no leader");
 }
 
+/* A learner that has never started has no name, so it is known by its host. */
+static bool is_left_out(const struct operation_ctx *c, const struct etcd_member *member)
+{
+	scoped(mem) char *host = url_host(member->peer_urls);
+
+	for (const struct tree *at = tree_first(c->plan->ctx.survivor, "others"); at;
+	     at = at->next) {
+		scoped(mem) char *other = url_host(at->text ? at->text : "");
+		const bool is_its = text_same(at->key, member->name) || text_same(host, other);
+		if (is_its && without_has(&c->opts->without, at->key))
+			return true;
+	}
+	return false;
+}
+
+/* A node that was lost in its join cannot undo that, and etcd takes one learner at a time. */
+static int remove_lost_learners(struct node *node, void *arg, struct err *err)
+{
+	const struct operation_ctx *c = arg;
+	const uint64_t deadline = deadline_in(ASK_MS);
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(node, c->view->cluster.members, deadline, err);
+	struct etcd_members all;
+
+	if (!client || membership_list(client, deadline, &all, err))
+		return -1;
+	for (const struct etcd_member *m = all.list; m < all.list + all.count; m++)
+		if (m->learner && is_left_out(c, m) &&
+		    membership_remove(client, m->id, deadline, err))
+			return err_in(err, "cannot remove the learner at %s", m->peer_urls);
+	return 0;
+}
+
 enum join_end { JOINED, JOIN_REFUSED, JOIN_CUT_OFF };
 
 /* A failure is printed, for the next member may join all the same. */
@@ -232,8 +266,7 @@ static enum join_end join_member(const struct operation_ctx *c, const char *node
 
 	if (fleet_was_interrupted())
 		return JOIN_CUT_OFF;
-	parts_options(c->opts, &c->plan->ctx,
-		      (struct part_command){ "repair node", .argument = node }, c->plan->arena,
+	parts_options(c, &c->plan->ctx, (struct part_command){ "repair node", .argument = node },
 		      &opts);
 	print_notice("\nAdding %s, unless it votes already.", node);
 	const int status = replace_rejoin(&opts, &err);
@@ -257,6 +290,9 @@ static int join_members(struct operation_ctx *c, const struct step_type *step, s
 	size_t voters = 1;
 
 	(void)step;
+	if (without_any(&c->opts->without) &&
+	    fleet_run_on(c->view->fleet, 0, remove_lost_learners, c, err))
+		return -1;
 	if (!c->own) /* it is resumed, and some may have joined */
 		print_notice("The quorum is back on %s.", survivor->node.name);
 	else
@@ -277,8 +313,9 @@ static int join_members(struct operation_ctx *c, const struct step_type *step, s
 	if (cut_off) {
 		err_set(err, ERR_REMOTE, "the join of %s was cut off", cut_off);
 		return err_hint(err,
-				"resume the run when the nodes are back.  To end it without a "
-				"node: kubectl etcd-backup resume %s --without NODE",
+				"resume the run when the nodes are back, with --nodes if one has "
+				"another address.  To end it without a node: kubectl etcd-backup "
+				"resume %s --without NODE",
 				plan->ctx.run);
 	}
 	if (!refused)

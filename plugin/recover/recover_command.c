@@ -45,6 +45,7 @@ struct repair {
 	const char *words[COMMAND_WORDS_MAX], *text, *key;
 	size_t count;
 	const char *node, *nodes_after;
+	bool has_risk;
 	bool has_last_resort; /* if it changes nothing, a salvage is offered */
 	/* kept only for a repair that would make the same diagnosis again */
 	struct status_look look;
@@ -299,6 +300,7 @@ static void keep_repair(struct recover *r, const struct finding *f, struct repai
 	for (size_t i = 0; i < out->count; i++)
 		out->words[i] = arena_strdup(r->arena, out->words[i]);
 	out->text = f->command;
+	out->has_risk = f->risk;
 	const struct diagnosis *all = &out->look.status.diagnosis;
 	out->has_last_resort = f + 1 < all->findings + all->count && f[1].kind == FINDING_DATABASE;
 	out->key = remedy_key(r->arena, f);
@@ -431,10 +433,13 @@ static int repair_all(struct recover *r, struct err *err)
 			tree_set_bool(r->arena, r->tried, repair.key, true);
 			continue;
 		}
-		/* A run that could not go on has made way, and the next look plans it anew. */
-		const bool has_made_way = text_same(repair.words[1], "resume") &&
-					  status == play_status(PLAY_UNDONE, err) &&
-					  err->code != ERR_CANCELLED;
+		/*
+ * A run that could not go on has made way, and the next look shows whether it is
+ * still needed.  It cannot show that for one that was to go back in time.
+ */
+		const bool has_made_way =
+			!repair.has_risk && text_same(repair.words[1], "resume") &&
+			status == play_status(PLAY_UNDONE, err) && err->code != ERR_CANCELLED;
 		if (status && status != err_status(ERR_ALARM) && !has_made_way) {
 			if (!err->hint[0] && err->code != ERR_CANCELLED && err->code != ERR_UNSAFE)
 				err_hint(err, "when that cause is gone, run recover again");
@@ -446,7 +451,7 @@ static int repair_all(struct recover *r, struct err *err)
 			r->shortfall = "not all that was deleted is back";
 		if (status && strstr(repair.key, "repair database"))
 			r->shortfall = "the salvaged data is not proved to be complete";
-		if (status && strstr(repair.key, "repair address"))
+		if (status && err->cause == CAUSE_UNFINISHED)
 			return status;
 		*err = ERR_INIT;
 		note_repair(r, &repair);

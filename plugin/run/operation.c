@@ -264,10 +264,12 @@ int operation_finish(struct operation_ctx *c, int status, struct err *err)
 		err_hint(err, "the node has joined.  To load the image, run init again");
 		status = err_status(ERR_ALARM);
 	}
-	if (status && plan->operation->must_finish)
+	if (status && plan->operation->must_finish) {
+		err_because(err, CAUSE_UNFINISHED);
 		print_notice("The repair is not complete.  When the error is solved: kubectl "
 			     "etcd-backup resume %s --nodes %s",
 			     plan->ctx.run, hosts_to_ask(c));
+	}
 	/* Without this line, a resume only does the same again. */
 	if (journal && !(status && plan->operation->must_finish))
 		journal_add(journal, "finish", NULL, NULL, NULL, NO_ERR);

@@ -8,9 +8,13 @@ const char *parts_hosts(const struct play_ctx *whole, const char *given, struct 
 	return find_run_readdress(recorded, given, arena);
 }
 
-void parts_options(const struct options *opts, const struct play_ctx *whole,
-		   struct part_command command, struct arena *arena, struct options *out)
+void parts_options(const struct operation_ctx *c, const struct play_ctx *whole,
+		   struct part_command command, struct options *out)
 {
+	const struct options *opts = c->opts;
+	struct arena *arena = c->plan->arena;
+	const char *reached = cluster_hosts_text(&c->view->cluster, 0, arena);
+
 	*out = *opts;
 	out->command = command.name;
 	out->args[0] = command.argument;
@@ -19,7 +23,8 @@ void parts_options(const struct options *opts, const struct play_ctx *whole,
 	out->report = NULL;
 	out->run.defers_archive = true;
 	out->plan.part_of = whole->run;
-	out->discover.nodes = parts_hosts(whole, opts->discover.nodes, arena);
+	out->discover.nodes =
+		parts_hosts(whole, opts->discover.nodes ? opts->discover.nodes : reached, arena);
 	options_link(out);
 	out->snapshot.keys = out->save.keys =
 		opts->snapshot.keys; /* a pipe can be read only once */

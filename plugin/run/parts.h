@@ -16,8 +16,8 @@ struct part_command {
 };
 
 /* Sets *out to the options of a part of `whole`.  It borrows from all, and must not move. */
-void parts_options(const struct options *opts, const struct play_ctx *whole,
-		   struct part_command command, struct arena *arena, struct options *out);
+void parts_options(const struct operation_ctx *c, const struct play_ctx *whole,
+		   struct part_command command, struct options *out);
 
 /*
  * With these options: looks at the hosts anew, and sets *out to what they have of the whole and its

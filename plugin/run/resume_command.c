@@ -295,7 +295,9 @@ static int unlock_beside_blank(struct operation_ctx *c, const char *run, struct 
 static int finish_ended_run(struct operation_ctx *c, struct earlier_run *earlier, struct err *err)
 {
 	find_run_show(c->view, earlier);
-	if (tree_get(earlier->journal.header, "own") && !earlier->journal.finished &&
+	const bool has_sequel = tree_get(earlier->journal.header, "own") ||
+				operation_find(earlier->record->ctx.playbook)->must_finish;
+	if (has_sequel && !earlier->journal.finished &&
 	    journal_use(NULL, earlier->run) == JOURNAL_IDLE &&
 	    !find_run_context(&c->opts->run, c->plan, c->view, earlier, &c->book, NO_ERR)) {
 		if (c->plan->operation->must_finish) {
@@ -325,22 +327,35 @@ static int check_address(struct node *node, void *arg, struct err *err)
  * After a power cut a host may get another address.  Its etcd cannot start then, and the run must
  * not wait for it: the lock would keep `repair address` out for ever.
  */
-static void note_lost_address(struct operation_ctx *c, enum run_kind how)
+static bool has_lost_address(struct operation_ctx *c, struct err *lost)
 {
 	struct play_ctx *ctx = &c->plan->ctx;
 	bool is_silent[FLEET_MAX] = { false };
-	struct err lost = ERR_INIT;
 
 	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++)
 		is_silent[i] = ctx->nodes[i].member && !member_runs(&c->view->hosts[i]);
-	if (ctx->drill || !fleet_run(c->view->fleet, check_address, ctx, is_silent, &lost))
-		return;
-	ctx->address_lost = true;
-	print_warning("%s.  So the run ends without waiting for the cluster.  Then %s", lost.text,
-		      lost.hint);
-	lost.code = ERR_ALARM;
-	if (how == RUN_FINISH)
-		ctx->nodes[0].error = lost;
+	/* A drill and a clean start no member. */
+	if (c->plan->type.always_undone || c->plan->type.never_undone)
+		return false;
+	return fleet_run(c->view->fleet, check_address, ctx, is_silent, lost);
+}
+
+static int make_way_for_address(struct operation_ctx *c, const struct earlier_run *earlier,
+				struct err *lost, struct err *err)
+{
+	c->plan->ctx.address_lost = true;
+	print_warning("%s.  So the run is %s without waiting for the cluster", lost->text,
+		      earlier->committed ? "ended" : "undone");
+	lost->code = ERR_ALARM;
+	if (earlier->committed) {
+		c->plan->nodes[0].error = *lost;
+		return operation_resume(c, earlier, RUN_FINISH, err);
+	}
+	const int status = undo_run(c, earlier, err);
+	if (status || c->opts->run.undo)
+		return status;
+	*err = *lost;
+	return play_status(PLAY_UNDONE, err);
 }
 
 static int resume_run(const struct options *opts, const char *run, bool with_parts,
@@ -351,7 +366,11 @@ static int resume_part(const struct options *opts, const char *part, struct err 
 {
 	const int status = resume_run(opts, part, false, err);
 
-	if (status < 0 || fleet_was_interrupted() || parts_was_cut_off(status, err->code)) {
+	/* A part whose etcd or API server stays unready is ended all the same. */
+	const bool is_unready = err->code == ERR_KUBE || err->code == ERR_ETCD;
+	const bool is_half_way = status == play_status(PLAY_NEEDS_YOU, err) && !is_unready;
+
+	if (status < 0 || is_half_way || fleet_was_interrupted()) {
 		if (!err->code)
 			err_set(err, ERR_CANCELLED, "interrupted");
 		print_notice(
@@ -378,8 +397,7 @@ static int resume_with_parts(struct operation_ctx *c, const struct earlier_run *
 	struct play_ctx record;
 
 	earlier_run_load(earlier, &record);
-	parts_options(c->opts, &record, (struct part_command){ .name = "resume" }, c->plan->arena,
-		      &part);
+	parts_options(c, &record, (struct part_command){ .name = "resume" }, &part);
 	if (parts_find(&part, &all, &found, err))
 		return -1;
 	if (found->unfinished_parts->first) {
@@ -419,7 +437,10 @@ static int resume_run(const struct options *opts, const char *run, bool with_par
 	find_run_show(&view, &earlier);
 
 	const enum run_kind how = earlier_run_way(&earlier, opts->run.undo);
-	note_lost_address(&c, how);
+	const bool is_too_late = opts->run.undo && earlier.committed;
+	struct err lost = ERR_INIT;
+	if (!is_too_late && has_lost_address(&c, &lost))
+		return make_way_for_address(&c, &earlier, &lost, err);
 	if (opts->run.undo || how == RUN_UNDO)
 		return undo_run(&c, &earlier, err);
 	if (find_snapshot(opts, &plan, view.fleet, &earlier, err)) {

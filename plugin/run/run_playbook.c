@@ -159,7 +159,11 @@ static bool end_unready(struct play *play, const struct plan *plan, const struct
 {
 	const bool unready = why->code == ERR_KUBE || (why->code == ERR_ETCD && plan->type.unready);
 
-	if (!unready || plan->ctx.quorum_lost)
+	/* Such a run can be taken up again, so it makes way whatever the cause is. */
+	const bool can_pause =
+		plan->operation->must_finish && !err_is_final(why) && !fleet_was_interrupted();
+
+	if (!(unready || can_pause) || plan->ctx.quorum_lost)
 		return false;
 	play->no_waiting = true;
 	return play_resume(play, true, NO_ERR) == PLAY_DONE;
@@ -295,7 +299,10 @@ static void conclude_run(const struct run_settings *settings, struct plan *plan,
 		can_roll_back = false;
 	if (unready) {
 		report->next = unready_advice(plan);
-		print_notice("The run was finished anyway.  %s", report->next);
+		print_notice("The run %s.  %s",
+			     plan->operation->must_finish ? "has given its locks back"
+							  : "was finished anyway",
+			     report->next);
 		if (can_roll_back)
 			print_notice("Or go back to the old data: kubectl etcd-backup rollback %s",
 				     plan->ctx.run);
@@ -421,6 +428,8 @@ static int play_and_report(const struct run_settings *settings, struct operation
 	report.outcome = outcome;
 	report.ended = now_ms() - progress.began;
 	report.status = final_status(&plan->ctx, outcome, how, err);
+	if (unready && plan->operation->must_finish) /* operation_finish() says what is left */
+		report.status = err_status(ERR_ALARM);
 	report.journal = arena_strdup(plan->arena, journal_path(journal));
 	conclude_run(settings, plan, discovery, how == RUN_FINISH || progress.committed, unready,
 		     &report);

@@ -39,7 +39,12 @@ static int find_with_parts(struct operation_ctx *c, struct earlier_run *target, 
 		return 0;
 	discovery_release(c->view);
 	c->view->named_nodes = hosts;
-	return find_run(&c->opts->plan, target->run, c->plan, c->view, target, err);
+	if (!find_run(&c->opts->plan, target->run, c->plan, c->view, target, err))
+		return 0;
+	if (!discover_is_unreachable(err))
+		return -1;
+	return err_hint(err, "if that node is gone for good, add --without NODE; if it has moved, "
+			     "name all in --nodes");
 }
 
 static int plan_clean(struct operation_ctx *c, struct err *err)

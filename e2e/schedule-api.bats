@@ -123,6 +123,28 @@ etcd_pod() {
 	assert_line --regexp '^hint: .*drill --local'
 }
 
+@test "a pod's label does not make its node a control plane, but the Node's label does" {
+	local name
+	k create -f - <<<'{apiVersion: v1, kind: Node, metadata: {name: a-worker}}'
+	defer k delete node a-worker
+	for name in etcd kube-apiserver; do
+		k get pod -n kube-system $name -o json | jq '.spec.nodeName = "a-worker" |
+			.metadata |= {name: (.name + "-a-worker"), namespace, labels, annotations} |
+			.spec.containers[0].image |= "marker." + .' | k create -f -
+		defer k delete pod -n kube-system $name-a-worker --force
+		k patch pod -n kube-system $name-a-worker --subresource=status \
+			-p '{"status": {"hostIP": "127.0.0.77"}}'
+	done
+	run -0 --separate-stderr schedule --drill weekly
+	refute_output --regexp 'a-worker|marker'
+	assert_stderr --partial 'its Node a-worker lacks the label'
+	run -0 --separate-stderr plugin discover -o json
+	refute_output --partial a-worker
+	k label node a-worker node-role.kubernetes.io/control-plane=
+	run -0 --separate-stderr schedule
+	assert_output --partial a-worker
+}
+
 # api_pod NAME DIR: an API server's pod, whose client certificate is named after it.
 api_pod() {
 	defer k delete pod -n kube-system "$1" --force --ignore-not-found

@@ -41,6 +41,8 @@ kubeconfig_for() {
 
 # mirror_pod NAME: the pod that kubelet would make for that manifest.
 mirror_pod() {
+	k apply --server-side -f - <<<'{apiVersion: v1, kind: Node,
+		metadata: {name: cp-1, labels: {node-role.kubernetes.io/control-plane: ""}}}'
 	k create --dry-run=client -o json -f "$NODE/etc/kubernetes/manifests/$1.yaml" |
 		jq --arg name "$1" '.spec.nodeName = "cp-1" | .metadata.labels.component = $name |
 			.metadata.annotations["kubernetes.io/config.mirror"] = "x"' | k create -f -

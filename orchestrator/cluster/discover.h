@@ -14,6 +14,7 @@
 #include "cluster/without.h"
 #include "etcd/cluster.h"
 #include "etcd/etcd_api.h"
+#include "kube/kube_client.h"
 #include "kube/kube_settings.h"
 #include "kube/static_pod.h"
 #include "node/fleet.h"
@@ -181,6 +182,16 @@ bool discover_fits_kubeconfig(const struct kube_settings *settings, struct disco
 
 /* Asks the members that have answered for their status again, over the same sessions. */
 void discover_refresh(struct discovery *d);
+
+/*
+ * The pods of kube-system with that label ("component=etcd") that are on control planes, as a list
+ * in the arena.  Any kubelet may create such a pod, so its node must be in the profile, or among
+ * the members of `proved` (may be NULL), or have the role's label, which no kubelet may set.  Of
+ * other pods it warns.  NULL: as kube_pods(), also if a Node cannot be read.
+ */
+const struct tree *discover_pods(const struct discover_settings *settings, struct kube *kube,
+				 struct arena *arena, const char *label,
+				 const struct cluster *proved, struct err *err);
 
 /* Fills only cluster.members, from the etcd pods in the Kubernetes API, without SSH. */
 int discover_api(const struct discover_settings *settings, struct discovery *out, struct err *err);

@@ -38,6 +38,44 @@ static uint64_t request_deadline(const struct discover_settings *settings)
 							      : DAY_MS);
 }
 
+static bool has_node(const struct cluster *where, const char *node)
+{
+	for (size_t i = 0; where && i < cluster_host_count(where); i++)
+		if (text_same(cluster_host(where, i).name, node))
+			return true;
+	return false;
+}
+
+const struct tree *discover_pods(const struct discover_settings *settings, struct kube *kube,
+				 struct arena *arena, const char *label,
+				 const struct cluster *proved, struct err *err)
+{
+	const struct cluster *profile = settings->known ? settings->known->nodes : NULL;
+	const struct tree *all = kube_pods(kube, arena, label, request_deadline(settings), err);
+	struct tree *kept = tree_list(arena);
+
+	if (!all)
+		return NULL;
+	for (const struct tree *pod = all->first; pod; pod = pod->next) {
+		const char *node = tree_text(tree_at(pod, "spec", "nodeName", NULL));
+		if (!node)
+			continue;
+		bool has_role = has_node(proved, node) || has_node(profile, node);
+		if (!has_role && kube_node_is_control_plane(kube, node, request_deadline(settings),
+							    &has_role, err)) {
+			err_in(err, "cannot tell whether %s is a control plane", node);
+			return NULL;
+		}
+		if (has_role)
+			tree_set_shared(arena, kept, NULL, pod);
+		else
+			log_warning("a pod with %s is ignored, because its Node %s lacks the label "
+				    "node-role.kubernetes.io/control-plane",
+				    label, node);
+	}
+	return kept;
+}
+
 static int read_etcd_pod(const struct discover_settings *settings, struct arena *arena,
 			 struct kube *kube, const struct tree *pod, struct member *m,
 			 struct err *err)
@@ -85,8 +123,7 @@ static int find_etcd_pods(const struct discover_settings *settings, struct disco
 	if (!kube)
 		return -1;
 	d->cluster.name = arena_strdup(d->arena, kube->config.cluster);
-	const struct tree *list =
-		kube_pods(kube, arena, "component=etcd", request_deadline(settings), err);
+	const struct tree *list = discover_pods(settings, kube, arena, "component=etcd", NULL, err);
 	if (!list)
 		return -1;
 	for (const struct tree *pod = list->first; pod; pod = pod->next) {
@@ -102,17 +139,9 @@ static int find_etcd_pods(const struct discover_settings *settings, struct disco
 	d->api_answered = true;
 	if (pods->count)
 		return 0;
-	err_set(err, ERR_KUBE, "no pods with component=etcd in kube-system");
+	err_set(err, ERR_KUBE, "no pods with component=etcd in kube-system are on a control plane");
 	return err_hint(err, "kubelets may be unable to report them, or etcd is external; name the "
 			     "nodes: --nodes name=address,...");
-}
-
-static bool has_node(const struct cluster *where, const char *node)
-{
-	for (size_t i = 0; i < cluster_host_count(where); i++)
-		if (text_same(cluster_host(where, i).name, node))
-			return true;
-	return false;
 }
 
 /* Adds the nodes of the API server pods; with `external`, of those only that name etcd's hosts. */
@@ -121,8 +150,8 @@ static void add_apiserver_pods(const struct discover_settings *settings, bool ex
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(kube) struct kube *kube = kube_new(settings->kube, NO_ERR);
-	const struct tree *list = kube ? kube_pods(kube, arena, "component=kube-apiserver",
-						   request_deadline(settings), NO_ERR)
+	const struct tree *list = kube ? discover_pods(settings, kube, arena,
+						       "component=kube-apiserver", where, NO_ERR)
 				       : NULL;
 
 	for (const struct tree *pod = list ? list->first : NULL;

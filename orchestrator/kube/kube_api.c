@@ -145,8 +145,8 @@ const struct tree *kube_pods(struct kube *kube, struct arena *arena, const char 
 	return items;
 }
 
-const char *kube_node_address(struct kube *kube, struct arena *arena, const char *node,
-			      uint64_t deadline, struct err *err)
+static const struct tree *get_node(struct kube *kube, struct arena *arena, const char *node,
+				   uint64_t deadline, struct err *err)
 {
 	scoped(mem) char *path = mem_printf("/api/v1/nodes/%s", node);
 
@@ -154,7 +154,29 @@ const char *kube_node_address(struct kube *kube, struct arena *arena, const char
 		err_set(err, ERR_KUBE, "\"%.100s\" is not a valid node name", node);
 		return NULL;
 	}
-	const struct tree *object = kube_get(kube, arena, path, deadline, err);
+	return kube_get(kube, arena, path, deadline, err);
+}
+
+int kube_node_is_control_plane(struct kube *kube, const char *node, uint64_t deadline,
+			       bool *has_role, struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	const struct tree *object = get_node(kube, arena, node, deadline, err);
+	const struct tree *labels = tree_at(object, "metadata", "labels", NULL);
+
+	if (!object && err->cause != CAUSE_MISSING)
+		return -1;
+	*err = ERR_INIT;
+	*has_role = tree_get(labels, "node-role.kubernetes.io/control-plane") ||
+		    tree_get(labels, "node-role.kubernetes.io/master");
+	return 0;
+}
+
+const char *kube_node_address(struct kube *kube, struct arena *arena, const char *node,
+			      uint64_t deadline, struct err *err)
+{
+	const struct tree *object = get_node(kube, arena, node, deadline, err);
+
 	for (const struct tree *at = tree_first(tree_get(object, "status"), "addresses"); at;
 	     at = at->next)
 		if (text_same(tree_string(at, "type"), "InternalIP") && tree_string(at, "address"))

@@ -34,6 +34,13 @@ const struct tree *kube_pods(struct kube *kube, struct arena *arena, const char 
 			     uint64_t deadline, struct err *err);
 
 /*
+ * *has_role: the Node exists, and has kubeadm's label of a control plane.  The admission plugin
+ * NodeRestriction keeps kubelets from setting that.  -1: as kube_get().
+ */
+int kube_node_is_control_plane(struct kube *kube, const char *node, uint64_t deadline,
+			       bool *has_role, struct err *err);
+
+/*
  * The InternalIP of a node, in the arena.  Needed for some seconds after a restore, when a pod does
  * not have its host's IP yet.  NULL: KUBE (no such node, or no right to get nodes), TIMEOUT.
  */

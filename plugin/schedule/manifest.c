@@ -127,11 +127,11 @@ static void add_s3_role(struct filling *f, const char *role)
 }
 
 /* members: the etcd pods; there may be none. */
-static int find_nodes(struct filling *f, const struct cluster *members, struct kube *kube,
-		      struct err *err)
+static int find_nodes(const struct discover_settings *settings, struct filling *f,
+		      const struct cluster *members, struct kube *kube, struct err *err)
 {
 	const struct tree *pods =
-		kube_pods(kube, f->arena, "component=kube-apiserver", deadline_in(REQUEST_MS), err);
+		discover_pods(settings, kube, f->arena, "component=kube-apiserver", members, err);
 
 	if (!pods)
 		return -1;
@@ -424,9 +424,9 @@ int manifest_write(const struct discover_settings *settings, const struct schedu
 	const char *cluster =
 		s->save->store->cluster_name ? s->save->store->cluster_name : d.cluster.name;
 	const bool with_pki = s->save->with_pki == CHOICE_TRUE;
-	if (find_nodes(&f, &d.cluster, kube, err) || add_args(&f, cluster, &d.cluster, s, err) ||
-	    (with_pki && add_pki(&f, kube, err)) || add_files(&f, &d.cluster.members[0], err) ||
-	    add_nodes(&f, kube, err) ||
+	if (find_nodes(settings, &f, &d.cluster, kube, err) ||
+	    add_args(&f, cluster, &d.cluster, s, err) || (with_pki && add_pki(&f, kube, err)) ||
+	    add_files(&f, &d.cluster.members[0], err) || add_nodes(&f, kube, err) ||
 	    (s->drill_cron && add_drill(&f, cluster, &d.cluster.members[0], s, kube, err)) ||
 	    template_fill(text_cronjob_yaml, f.values, out, err) ||
 	    (s->s3_ca && template_fill(text_store_ca_yaml, f.values, out, err)) ||

@@ -437,6 +437,7 @@ static void keep_store(const struct snapshot *saved, struct snapshot *out)
 		return;
 	out->location = arena_strdup(out->arena, saved->location);
 	out->metadata.cluster.name = arena_strdup(out->arena, saved->metadata.cluster.name);
+	out->store_signer = arena_strdup(out->arena, saved->metadata.signer.ca);
 	out->metadata.stored.encryption =
 		arena_strdup(out->arena, saved->metadata.stored.encryption);
 }

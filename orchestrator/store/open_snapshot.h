@@ -38,7 +38,9 @@ struct snapshot {
 	bool has_metadata;
 	struct metadata metadata;
 	const struct recovery *recovery; /* NULL without --at */
-	bool from_member;       /* it was read from a member just now, so it needs no signature */
+	bool from_member; /* it was read from a member just now, so it needs no signature */
+	/* If so: the CA of the store's snapshot, whose name and encryption `metadata` has. */
+	const char *store_signer;
 	bool hash_later;        /* opened by snapshot_open_unhashed */
 	bool hash_skipped;      /* --skip-hash-check, or it is a data directory */
 	bool hash_differs;      /* with that flag: the metadata was written for other data */

@@ -1,6 +1,7 @@
 #include "plugin/restore/new_base.h"
 
 #include "base/file.h"
+#include "cluster/fingerprints.h"
 
 #define NEEDED "--at needs a snapshot from after this run"
 
@@ -14,9 +15,26 @@ static bool has_key(const struct save_settings *settings)
 	return has_recipients(settings) || settings->keys->passphrase_file;
 }
 
-static void take_snapshot(const struct save_settings *settings,
-			  const struct discover_settings *access, const char *nodes)
+bool new_base_may_be_plaintext(const char *signer, const char *etcd_cas)
 {
+	return signer && etcd_cas && certificate_fingerprints_share(signer, etcd_cas);
+}
+
+static int check_plaintext(const struct save_settings *settings, const struct tree *base,
+			   const struct discovery *d, struct err *err)
+{
+	if (!settings->plaintext || new_base_may_be_plaintext(tree_string(base, "plaintextSigner"),
+							      pki_fingerprints_etcd_cas(d)))
+		return 0;
+	return err_set(err, ERR_UNSAFE,
+		       "no recipient is known, and the store's unencrypted snapshot was not signed "
+		       "by this cluster");
+}
+
+static void take_snapshot(const struct save_settings *settings,
+			  const struct discover_settings *access, const struct tree *base)
+{
+	const char *nodes = access->nodes ? access->nodes : tree_string(base, "nodes");
 	const struct without_settings none = { .assume_down = false };
 	const struct discover_settings after = { .kube = access->kube,
 						 .ssh = access->ssh,
@@ -30,8 +48,9 @@ static void take_snapshot(const struct save_settings *settings,
 	struct err err = ERR_INIT;
 
 	if (save_target_init(&target, settings, &err) || save_discover(&after, &d, &err) ||
+	    check_plaintext(settings, base, &d, &err) ||
 	    snapshot_save(&target, &d, NULL, &saved, &err))
-		print_warning("%s%s.  Try again: kubectl etcd-backup save --to %s",
+		print_warning("%s%s.  With your usual keys: kubectl etcd-backup save --to %s",
 			      saved.count ? "" : NEEDED ", but none was saved: ", err.text,
 			      settings->store->to);
 	if (saved.count)
@@ -85,10 +104,15 @@ struct tree *new_base_plan(const struct save_settings *given,
 	tree_set_string(arena, base, "passphraseFile",
 			file_lasting(arena, given->keys->passphrase_file));
 	tree_set_string(arena, base, "nodes", access->nodes);
-	/* The new snapshot will be the latest, so it must be as secret as the others. */
-	tree_set_bool(arena, base, "plaintext",
-		      !has_key(given) && text_same(restored->location, to) &&
-			      text_same(encryption, "none"));
+	/*
+ * The new snapshot will be the latest, so it must be as secret as the others.  Whoever can
+ * write to the store can claim that they are plaintext, so the claim goes with its signer.
+ */
+	const bool user_encrypts = has_key(given) || given->keys->identity_files.count;
+	if (!user_encrypts && text_same(restored->location, to) && text_same(encryption, "none"))
+		tree_set_string(arena, base, "plaintextSigner",
+				restored->has_metadata ? restored->metadata.signer.ca
+						       : restored->store_signer);
 	return to ? base : NULL;
 }
 
@@ -117,10 +141,9 @@ void new_base_save(const struct save_settings *given, const struct discover_sett
 	/* The keys that opened the old snapshot need not fit the recipients. */
 	if (has_recipients(&settings) || !given->keys->passphrase_file)
 		settings.keys = has_recipients(&settings) ? &none : &kept;
-	settings.plaintext = !has_key(&settings) && tree_is_true(base, "plaintext");
+	settings.plaintext = !has_key(&settings) && tree_string(base, "plaintextSigner");
 	if (has_key(&settings) || settings.plaintext)
-		take_snapshot(&settings, access,
-			      access->nodes ? access->nodes : tree_string(base, "nodes"));
+		take_snapshot(&settings, access, base);
 	else
 		print_notice(NEEDED ".  With your usual keys: kubectl etcd-backup save --to %s",
 			     store.to);

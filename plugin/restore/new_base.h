@@ -17,3 +17,9 @@ struct tree *new_base_plan(const struct save_settings *given,
 /* Saves it as plan->own says, or else as `given` does.  A failure is a warning. */
 void new_base_save(const struct save_settings *given, const struct discover_settings *access,
 		   const struct plan *plan);
+
+/*
+ * Whether an unencrypted snapshot that is signed under the CA `signer` shows that this cluster
+ * saves plaintext.  Both are fingerprints as of certificate_fingerprints(); NULL: not known.
+ */
+bool new_base_may_be_plaintext(const char *signer, const char *etcd_cas);

@@ -38,4 +38,9 @@ control_plane() {
 	in_node mv $K/manifests/kube-apiserver.yaml $K
 	run -0 plugin repair files --nodes "$NODES" --dry-run=client
 	assert_line --partial "manifests/kube-apiserver.yaml: from $K/kube-apiserver.yaml"
+
+	in_node sh -ec "mount -t tmpfs tmpfs /tmp; mv $K/kube-apiserver.yaml /tmp"
+	run -0 plugin repair files --nodes "$NODES" --dry-run=client
+	assert_line --partial 'manifests/kube-apiserver.yaml: '
+	refute_output --partial /tmp/kube-apiserver.yaml
 }

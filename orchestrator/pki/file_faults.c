@@ -142,7 +142,7 @@ static const char *find_manifest(const struct pki_host *host, const char *pod)
 	return found;
 }
 
-/* The newest copy elsewhere; NULL: none.  Anybody writes to /tmp, so there it must be root's. */
+/* The newest copy elsewhere; NULL: none. */
 static const char *find_parked(const struct pki_host *host, const char *pod)
 {
 	const struct tar_entry *newest = NULL;
@@ -150,8 +150,7 @@ static const char *find_parked(const struct pki_host *host, const char *pod)
 	for (const struct tar_entry *at = host->files; at < host->files + host->count; at++)
 		if (at->kind == TAR_FILE && !strstr(at->path, "/patches/") &&
 		    (strstr(at->path, pod) || pki_path_within(at->path, MANIFESTS)) &&
-		    (!at->uid || !pki_path_within(at->path, "/tmp")) &&
-		    (!newest || at->mtime > newest->mtime) &&
+		    !pki_path_within(at->path, "/tmp") && (!newest || at->mtime > newest->mtime) &&
 		    static_pod_has_container(pki_host_pod(host, at->path), pod))
 			newest = at;
 	return newest ? newest->path : NULL;

@@ -108,11 +108,14 @@ static int ask_token_keys(struct node *node, void *arg, struct err *err)
 	return 0;
 }
 
-/* Adds the files at the places where people put a manifest to stop its pod. */
+/*
+ * Adds the files at the places where people put a manifest to stop its pod.  /tmp is not among
+ * them, because any user can put a link there.
+ */
 static int read_parked(struct node *node, void *arg, struct err *err)
 {
 	static const char *const places[] = { KUBERNETES_DIR, KUBERNETES_DIR "/*", "/root",
-					      "/root/*", "/tmp" };
+					      "/root/*" };
 	struct surveyed_host *host = &((struct file_facts *)arg)->hosts[node->index];
 	struct arena *arena = host->files.arena;
 	struct tree *paths = tree_list(arena);

@@ -8,8 +8,9 @@
 
 #include <stdio.h>
 
-enum { ERRORS_MAX = 4096, SUM_MAX = 64 + 2 * 4096, GUARDED_MAX = 128, GUARD_STATUS = 93 };
-enum { SYNC_STATUS = 94 }; /* of durably.sh */
+enum { ERRORS_MAX = 4096, SUM_MAX = 64 + 2 * 4096, GUARDED_MAX = 128 };
+enum { GUARD_STATUS = 93, UNREADABLE_STATUS = 95 }; /* of guard.sh */
+enum { SYNC_STATUS = 94 };                          /* of durably.sh */
 
 struct command {
 	const char *const *args;
@@ -21,6 +22,13 @@ struct command {
 int node_open(struct node *node, uint64_t deadline, struct err *err)
 {
 	return node->ops->open ? node->ops->open(node, deadline, err) : 0;
+}
+
+static int fail_for_disk(const char *what, const struct buf *errs, struct err *err)
+{
+	err_set(err, ERR_REMOTE, "%s", what);
+	err_add_last_line(err, buf_str(errs));
+	return err_hint(err, "check the disk on that node, with dmesg and df");
 }
 
 /*
@@ -43,6 +51,8 @@ static int run_guarded(struct node *node, const char *const args[], const struct
 	}
 	if (node->ops->run(node, all, input, deadline, out, errs, status, err))
 		return -1;
+	if (*status == UNREADABLE_STATUS)
+		return fail_for_disk("cannot read who holds the run", errs, err);
 	return *status == GUARD_STATUS ? err_set(err, ERR_TAKEN, "%s", guard->message) : 0;
 }
 
@@ -101,9 +111,7 @@ static int run_command(struct node *node, const struct command *command, uint64_
 	       args[1] && args[2] ? args[2] : "", *status, (unsigned long long)(now_ms() - start));
 	if (sent == args || *status != SYNC_STATUS)
 		return 0;
-	err_set(err, ERR_REMOTE, "a change has not reached the disk");
-	err_add_last_line(err, buf_str(errs));
-	return err_hint(err, "check the disk on that node, with dmesg and df");
+	return fail_for_disk("a change has not reached the disk", errs, err);
 }
 
 /* An exit status that is not 0 is an error, with the first line of the standard error. */

@@ -177,6 +177,14 @@ static void test_guard(void)
 		node.guard = NULL;
 		CHECK_INT(node_check_guard(&node, deadline_in(10000), &err), 0);
 	}
+
+	/* Nobody has taken over just because the file cannot be read. */
+	struct err unreadable = ERR_INIT;
+	node.guard =
+		&(struct node_guard){ .path = directory, .text = "this one", .message = "taken" };
+	CHECK_INT(node_try(&node, argv("true"), deadline_in(10000), NULL, NULL, &unreadable), -1);
+	CHECK_INT(unreadable.code, ERR_REMOTE);
+
 	const char *many[200];
 	for (size_t i = 0; i < 199; i++)
 		many[i] = "true";

@@ -16,6 +16,7 @@
 #include "steps/repair.h"
 #include "steps/run_state.h"
 
+#define MARK_CERTS_BEGUN "certs-begun"
 #define MARK_CERTS_MADE "certs-made"
 #define MARK_PODS_STOPPED "pods-stopped"
 #define MARK_AT_ONCE "at-once"         /* its pods do not wait for their turn */
@@ -146,13 +147,15 @@ int step_make_certs(struct node *node, const struct play_ctx *ctx, uint64_t dead
 {
 	scoped(arena) struct arena *arena = arena_new();
 	const struct tree *notes = read_notes(node, ctx, arena, deadline, err);
-	bool done;
+	bool begun, done;
 
 	if (!notes || run_state_marked(node, ctx, MARK_CERTS_MADE, deadline, &done, err))
 		return -1;
 	if (done)
 		return 0;
-	if (kubeadm_rewind(node, ctx, deadline, err))
+	if (run_state_marked(node, ctx, MARK_CERTS_BEGUN, deadline, &begun, err) ||
+	    (begun ? kubeadm_rewind(node, ctx, deadline, err)
+		   : run_state_mark(node, ctx, MARK_CERTS_BEGUN, deadline, err)))
 		return -1;
 	for (const struct tree *at = tree_first(notes, "kubeadm"); at; at = at->next)
 		if (run_kubeadm(node, ctx, at, tree_string(notes, "pki"), deadline, err))

@@ -293,7 +293,7 @@ static int check_lock_on_node(struct node *node, void *arg, struct err *err)
 	const struct take_over *take_over = arg;
 	bool ours;
 
-	/* Without the disk, the steps would take the run's data for gone, and start etcd on none. */
+	/* Without the disk, the steps would take the data for gone, and start etcd on none. */
 	if (disks_check(node, play_node(take_over->ctx, node)->member, deadline_in(ASK_MS), err))
 		return -1;
 	if (!probe_lock(node, take_over->ctx, deadline_in(ASK_MS), &ours, err))

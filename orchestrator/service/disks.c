@@ -181,7 +181,7 @@ int disks_find_remains(struct node *node, const struct member *member, struct ar
 		char *name;
 		const uint64_t bytes = strtoull(line, &name, 10);
 		uint64_t number;
-		/* etcd ends the name with a random number; db.tmp.keep would be somebody's own file */
+		/* etcd ends the name with a number; db.tmp.keep would be somebody's own file */
 		if (strncmp(name, prefix, strlen(prefix)) != 0 ||
 		    parse_uint(name + strlen(prefix), UINT64_MAX, &number))
 			continue;

@@ -76,10 +76,8 @@ int step_put_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t de
 	     node_run(node, argv("install", "-d", "-m", "0700", data_dir), deadline, NULL, err)) ||
 	    node_run(node, argv("install", "-d", "-m", "0700", directory), deadline, NULL, err) ||
 	    is_snapshot(node, ctx, path, deadline, &same, err) ||
-	    (!same && send_snapshot(node, ctx, path, deadline, err)))
-		return -1;
-	/* Nobody resumes a drill, and the live etcd needs the disk. */
-	if (!ctx->drill && node_sync_file(node, path, deadline, err))
+	    (!same && send_snapshot(node, ctx, path, deadline, err)) ||
+	    node_sync_file(node, path, deadline, err))
 		return -1;
 	return restore_tool_fetch(node, ctx, deadline, err);
 }

@@ -33,7 +33,7 @@ static bool was_told(const struct progress *p, size_t host)
 	return false;
 }
 
-/* Names the step that has just begun, and the hosts on which it has work that is news to the user. */
+/* Names the step that has just begun, and the hosts whose work in it is news to the user. */
 static void tell_step(const struct progress *p)
 {
 	const struct progress_step *now = &p->steps[p->count - 1];

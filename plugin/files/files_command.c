@@ -116,10 +116,11 @@ static int restore_members(struct operation_ctx *c, struct err *err)
 	const struct found_run *run;
 	struct options restore;
 
-	parts_options(c, &c->plan->ctx, (struct part_command){ "restore", .at = "last" }, &restore);
+	operation_part_options(c, &c->plan->ctx, (struct part_command){ "restore", .at = "last" },
+			       &restore);
 	if (!restore.discover.nodes)
 		return 0;
-	if (parts_find(&restore, &now, &run, err))
+	if (parts_find(&restore.discover, restore.plan.part_of, &now, &run, err))
 		return -1;
 	bool is_done = run->has_finished_part;
 	for (size_t i = 0; i < now.cluster.count; i++)

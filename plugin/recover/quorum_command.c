@@ -266,8 +266,8 @@ static enum join_end join_member(const struct operation_ctx *c, const char *node
 
 	if (fleet_was_interrupted())
 		return JOIN_CUT_OFF;
-	parts_options(c, &c->plan->ctx, (struct part_command){ "repair node", .argument = node },
-		      &opts);
+	operation_part_options(c, &c->plan->ctx,
+			       (struct part_command){ "repair node", .argument = node }, &opts);
 	print_notice("\nAdding %s, unless it votes already.", node);
 	const int status = replace_rejoin(&opts, &err);
 	if (!status)

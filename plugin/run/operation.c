@@ -7,6 +7,7 @@
 #include "plugin/cli/profile.h"
 #include "plugin/cli/prompt.h"
 #include "plugin/restore/plan_document.h"
+#include "plugin/run/parts.h"
 #include "plugin/run/report/report.h"
 
 #include <unistd.h>
@@ -16,6 +17,28 @@ enum { LOCK_MS = 30 * 1000 };
 extern const struct operation restore_operation, rollback_operation, rebuild_operation,
 	replace_operation, quorum_operation, files_operation, address_operation, salvage_operation,
 	clean_operation, drill_operation;
+
+void operation_part_options(const struct operation_ctx *c, const struct play_ctx *whole,
+			    struct part_command command, struct options *out)
+{
+	const struct options *opts = c->opts;
+	struct arena *arena = c->plan->arena;
+	const char *reached = cluster_hosts_text(&c->view->cluster, 0, arena);
+
+	*out = *opts;
+	out->command = command.name;
+	out->args[0] = command.argument;
+	out->arg_count = command.argument ? 1 : 0;
+	out->at = command.at;
+	out->report = NULL;
+	out->run.defers_archive = true;
+	out->plan.part_of = whole->run;
+	out->discover.nodes =
+		parts_hosts(whole, opts->discover.nodes ? opts->discover.nodes : reached, arena);
+	options_link(out);
+	out->snapshot.keys = out->save.keys =
+		opts->snapshot.keys; /* a pipe can be read only once */
+}
 
 const struct operation *operation_find(const char *playbook)
 {

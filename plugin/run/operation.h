@@ -57,7 +57,7 @@ struct operation {
 		    const struct discovery *view);
 	/* Comes next, if all has gone well. */
 	int (*finish)(struct operation_ctx *c, struct err *err);
-	/* If the run gives its locks back to make way for another repair, a resume takes it up again. */
+	/* If the run gives its locks back for another repair, a resume takes it up again. */
 	bool must_finish;
 	/*
 	 * Comes after that, and changes nothing, so the user may end it.  Returns the exit status.
@@ -98,6 +98,15 @@ int operation_await_archive(const struct options *opts, const char *url, const c
  */
 int operation_check_flags(const struct operation *operation, const struct options *opts,
 			  struct err *err);
+
+/* What a part would be if it were typed.  `argument` and `at` may be NULL. */
+struct part_command {
+	const char *name, *argument, *at;
+};
+
+/* Sets *out to the options of a part of `whole`.  It borrows from all, and must not move. */
+void operation_part_options(const struct operation_ctx *c, const struct play_ctx *whole,
+			    struct part_command command, struct options *out);
 
 /* Asks the user to type the cluster's name, unless --yes is given.  -1: not confirmed. */
 int operation_ask(const struct operation_ctx *c, struct err *err);

@@ -1,7 +1,6 @@
 /* parts: what the commands share that play other playbooks as parts of a run; see run_is_part(). */
 #pragma once
 
-#include "plugin/cli/options.h"
 #include "plugin/run/list_runs.h"
 
 /*
@@ -10,21 +9,12 @@
  */
 const char *parts_hosts(const struct play_ctx *whole, const char *given, struct arena *arena);
 
-/* What a part would be if it were typed.  `argument` and `at` may be NULL. */
-struct part_command {
-	const char *name, *argument, *at;
-};
-
-/* Sets *out to the options of a part of `whole`.  It borrows from all, and must not move. */
-void parts_options(const struct operation_ctx *c, const struct play_ctx *whole,
-		   struct part_command command, struct options *out);
-
 /*
- * With these options: looks at the hosts anew, and sets *out to what they have of the whole and its
+ * Looks at the hosts anew, and sets *out to what they have of the run `whole` and of its
  * parts.  That belongs to `view`.  -1: as list_runs_find(); UNSAFE, if no host has the run.
  */
-int parts_find(const struct options *part, struct discovery *view, const struct found_run **out,
-	       struct err *err);
+int parts_find(const struct discover_settings *hosts, const char *whole, struct discovery *view,
+	       const struct found_run **out, struct err *err);
 
 /*
  * Whether a part that has failed with this exit status (or -1) and error was cut off, so that the

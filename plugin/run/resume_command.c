@@ -397,8 +397,8 @@ static int resume_with_parts(struct operation_ctx *c, const struct earlier_run *
 	struct play_ctx record;
 
 	earlier_run_load(earlier, &record);
-	parts_options(c, &record, (struct part_command){ .name = "resume" }, &part);
-	if (parts_find(&part, &all, &found, err))
+	operation_part_options(c, &record, (struct part_command){ .name = "resume" }, &part);
+	if (parts_find(&part.discover, part.plan.part_of, &all, &found, err))
 		return -1;
 	if (found->unfinished_parts->first) {
 		print_notice("Run %s (%s) has stopped in one of its parts.  This finishes both.",

@@ -211,7 +211,7 @@ void fake_world_reboot(struct fake_world *world)
 {
 	for (size_t i = 0; i < world->count; i++) {
 		struct fake_machine *m = &world->machines[i];
-		/* One that has lost its certificates is known by its number, and a reboot is no cure. */
+		/* One that has lost its certificates keeps its number: a reboot is no cure. */
 		if (m->etcd_pid != world->nodes[i].deaf_pid)
 			m->etcd_pid = 0;
 		m->api_pid = m->controllers[0] = m->controllers[1] = 0;

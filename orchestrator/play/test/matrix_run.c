@@ -284,7 +284,7 @@ static enum play_outcome play_how(struct play *play, enum run_kind how, struct w
 		       : outcome;
 }
 
-/* The parts have matrices of their own.  This only notes that they had their turn under the locks. */
+/* The parts have matrices of their own.  This notes that they had their turn under the locks. */
 static int delegate(void *arg, const struct step_type *step, struct err *err)
 {
 	struct fake_world *world = arg;

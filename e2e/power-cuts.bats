@@ -49,18 +49,18 @@ reboot_all() {
 # cut_during STEPS ARGUMENT...: in one of the first STEPS steps of that command.  If the power of
 # all nodes fails, so does the operator's; otherwise the command goes on.
 cut_during() {
-	local step=$((2 + RANDOM % $1)) nodes disks reaches=(nothing journal)
-	mapfile -t nodes < <(node_names)
-	((RANDOM % 2)) || nodes=("${nodes[RANDOM % 3]}")
-	mapfile -t disks < <(disks_of "${nodes[@]}")
+	local step=$((2 + RANDOM % $1)) victims disks reaches=(nothing journal)
+	mapfile -t victims < <(node_names)
+	((RANDOM % 2)) || victims=("${victims[RANDOM % 3]}")
+	mapfile -t disks < <(disks_of "${victims[@]}")
 	: >"$WORK/log"
 	background "$WORK/log" "$PLUGIN" -v1 "${@:2}" --yes --nodes "$NODES"
 	wait_for_step $step
 	sleep "0.$((RANDOM % 2))$((RANDOM % 10))"
 	cut_power "${reaches[RANDOM % 2]}" "${disks[@]}"
-	((${#nodes[@]} == 1)) || kill -KILL "$PID" || true
-	echo "# ${*:2}: ${nodes[*]} in$(grep -o ' step [0-9]*/.*' "$WORK/log" | tail -n 1)" >&3
-	reboot_all "${nodes[@]}"
+	((${#victims[@]} == 1)) || kill -KILL "$PID" || true
+	echo "# ${*:2}: ${victims[*]} in$(grep -o ' step [0-9]*/.*' "$WORK/log" | tail -n 1)" >&3
+	reboot_all "${victims[@]}"
 	await "$PID" "$WORK/log"
 	echo "$output"
 	assert_output --partial ' step 2/'

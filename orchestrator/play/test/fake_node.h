@@ -84,8 +84,9 @@ struct fake_machine {
 	/* what the peers of fake_peers.c know of this node */
 	enum { FAKE_NOT_LISTED, FAKE_LEARNER, FAKE_VOTER } joined;
 	bool old_removed, disarmed_old;
-	bool has_old_url;   /* etcd lists the member at the address that it has lost */
-	unsigned delegated; /* a bit for each delegated step that was done; of the first node */
+	bool has_old_url;     /* etcd lists the member at the address that it has lost */
+	unsigned delegated;   /* a bit for each delegated step that was done; of the first node */
+	bool needs_attention; /* likewise: the run has ended with an error among its notes */
 };
 
 /* What a command is answered instead of being done: the first one whose words stand in it. */

@@ -90,6 +90,9 @@ static bool same_tree(const struct stage *stage, struct tally *tally, const char
 /* What a run that is done has left out, beside files; NULL: nothing. */
 static const char *find_omission(const struct stage *stage)
 {
+	/* The user is told, and the exit status is not 0. */
+	if (stage->world.machines[0].needs_attention)
+		return NULL;
 	for (size_t i = 0; i < stage->book.count; i++)
 		if (matrix_step_bit(stage->book.steps[i].type) &
 		    ~stage->world.machines[0].delegated)

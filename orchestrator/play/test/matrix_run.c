@@ -319,6 +319,7 @@ static struct run_result play_here(struct fake_world *world, const struct playbo
 	if (!result.not_taken)
 		result.outcome = play_how(&play, how, watch, &result.err);
 	result.went_well = play.done;
+	world->machines[0].needs_attention = play_note_error(play.ctx) != NULL;
 	journal_free(play.journal);
 	fleet_free(play.fleet);
 	return result;

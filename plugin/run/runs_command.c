@@ -43,8 +43,8 @@ static int find_with_parts(struct operation_ctx *c, struct earlier_run *target, 
 		return 0;
 	if (!discover_is_unreachable(err))
 		return -1;
-	return err_hint(err, "if that node is gone for good, add --without NODE; if it has moved, "
-			     "name all in --nodes");
+	return err_hint(err, "if that node is gone for good, give runs clean --without NODE; "
+			     "if it has moved, name all in --nodes");
 }
 
 static int plan_clean(struct operation_ctx *c, struct err *err)

@@ -16,7 +16,8 @@ static void test_only_our_own_signature_passes_plaintext_on(void)
 		{ "none", OURS, NULL, false, false },  { "age", OURS, OURS, false, false },
 	};
 	static struct plan plan = { .snapshot.location = "/store" };
-	scoped(arena) struct arena *arena = plan.arena = arena_new();
+	scoped(arena) struct arena *arena = arena_new();
+	plan.arena = arena;
 
 	for (size_t i = 0; i < LENGTH(rows); i++) {
 		struct snapshot_keys keys = { .identity_files = { { "key" },

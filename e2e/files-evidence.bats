@@ -41,6 +41,6 @@ control_plane() {
 
 	in_node sh -ec "mount -t tmpfs tmpfs /tmp; mv $K/kube-apiserver.yaml /tmp"
 	run -0 plugin repair files --nodes "$NODES" --dry-run=client
-	assert_line --partial 'manifests/kube-apiserver.yaml: '
+	assert_line --regexp 'files +manifests/kube-apiserver.yaml.*: from cp-1$'
 	refute_output --partial /tmp/kube-apiserver.yaml
 }

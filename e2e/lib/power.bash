@@ -1,5 +1,5 @@
 # Real power cuts for the nodes of kind.  A container that is restarted keeps what was not synced,
-# so a node first gets two disks of lib/disks: etcd's syncs would commit the journal of a shared one.
+# so a node first gets two disks of lib/disks: etcd's syncs would commit a shared one's journal.
 # Needs lib/base, lib/kind and lib/disks, and not bats.
 # shellcheck disable=SC2016,SC2154 # for inner shells; the caller sets $WORK
 

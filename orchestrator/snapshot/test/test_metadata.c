@@ -26,6 +26,8 @@ static struct metadata example(void)
 					    .client_url = "https://10.0.0.11:2379",
 					    .data_dir = "/var/lib/etcd",
 					    .wal_dir = "/wal",
+					    .data_mount = "/var/lib/etcd",
+					    .wal_mount = "/wal",
 					    .ca_file = "/pki/ca.crt",
 					    .cert_file = "/pki/server.crt",
 					    .key_file = "/pki/server.key",
@@ -96,6 +98,8 @@ static void check_member(const struct member *got, const struct member *want)
 	CHECK_STR(got->client_url, want->client_url);
 	CHECK_STR(got->data_dir, want->data_dir);
 	CHECK_STR(got->wal_dir, want->wal_dir);
+	CHECK_STR(got->data_mount, want->data_mount);
+	CHECK_STR(got->wal_mount, want->wal_mount);
 	CHECK_STR(got->ca_file, want->ca_file);
 	CHECK_STR(got->cert_file, want->cert_file);
 	CHECK_STR(got->key_file, want->key_file);

@@ -182,3 +182,12 @@ cramped() {
 	run -6 plugin verify "$WORK/copy"
 	assert_line --regexp '^error: .*the database is empty$'
 }
+
+@test "an emptied metadata file does not make its snapshot look lost" {
+	on_node save "$WORK/a.db"
+	: >"$WORK/a.db.json"
+	run -1 plugin verify "$WORK/a.db"
+	assert_line --regexp '^hint: the snapshot itself may be intact.*move that file aside'
+	mv "$WORK/a.db.json" "$WORK/aside"
+	plugin verify "$WORK/a.db"
+}

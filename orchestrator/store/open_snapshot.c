@@ -130,9 +130,12 @@ static int read_metadata(const char *path, struct snapshot *out, struct err *err
 		return err_errno(err, ERR_FILE, "%s", path);
 	while (len <= METADATA_MAX && (n = read(fd, text + len, METADATA_MAX + 1 - len)) > 0)
 		len += (size_t)n;
-	if (metadata_read(out->arena, text, len, &out->metadata, err))
-		return err_in(err, "%s", path);
-	return 0;
+	if (!metadata_read(out->arena, text, len, &out->metadata, err))
+		return 0;
+	if (!err->hint[0])
+		err_hint(err, "the snapshot itself may be intact.  To use it without its metadata, "
+			      "and so without a signature, move that file aside");
+	return err_in(err, "%s", path);
 }
 
 /* Tries FILE.json, then NAME.json beside NAME.db.zst.age if that metadata refers to this file. */

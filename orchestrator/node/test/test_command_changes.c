@@ -1,4 +1,4 @@
-/* test_changes: what is synced after a command.  e2e/power-steps.bats shows that it is enough. */
+/* What is synced after a command.  e2e/power-steps.bats shows that it is enough. */
 #include "base/test/check.h"
 #include "node/changes.h"
 

@@ -64,7 +64,11 @@ pod_waits() {
 }
 
 @test "a node without a label is named, and its taint is tolerated" {
-	schedule -o json >"$WORK/list"
+	defer k label node cp-1 node-role.kubernetes.io/control-plane=
+	k label node cp-1 node-role.kubernetes.io/control-plane-
+	run -1 schedule
+	assert_line --regexp '^warning: .*name the control planes in --nodes'
+	schedule --nodes cp-1=127.0.0.1 -o json >"$WORK/list"
 	run -0 pod_of etcd-backup
 	assert_json '[.affinity.nodeAffinity[].nodeSelectorTerms[].matchFields[].values] == [["cp-1"]]'
 	assert_json 'any(.tolerations[]; .key == "backup")'
@@ -141,8 +145,9 @@ etcd_pod() {
 	run -0 --separate-stderr plugin discover -o json
 	refute_output --partial a-worker
 	k label node a-worker node-role.kubernetes.io/control-plane=
+	k taint node a-worker of-a-worker:NoSchedule
 	run -0 --separate-stderr schedule
-	assert_output --partial a-worker
+	assert_output --partial of-a-worker
 }
 
 # api_pod NAME DIR: an API server's pod, whose client certificate is named after it.

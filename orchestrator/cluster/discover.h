@@ -185,9 +185,9 @@ void discover_refresh(struct discovery *d);
 
 /*
  * The pods of kube-system with that label ("component=etcd") that are on control planes, as a list
- * in the arena.  Any kubelet may create such a pod, so its node must be in the profile, or among
- * the members of `proved` (may be NULL), or have the role's label, which no kubelet may set.  Of
- * other pods it warns.  NULL: as kube_pods(), also if a Node cannot be read.
+ * in the arena.  Any kubelet may create such a pod, so its node must be in the profile, in --nodes,
+ * or among the members of `proved` (may be NULL), or have the role's label, which no kubelet may
+ * set.  Of other pods it warns.  NULL: as kube_pods(), also if a Node cannot be read.
  */
 const struct tree *discover_pods(const struct discover_settings *settings, struct kube *kube,
 				 struct arena *arena, const char *label,

@@ -53,14 +53,16 @@ const struct tree *discover_pods(const struct discover_settings *settings, struc
 	const struct cluster *profile = settings->known ? settings->known->nodes : NULL;
 	const struct tree *all = kube_pods(kube, arena, label, request_deadline(settings), err);
 	struct tree *kept = tree_list(arena);
+	struct cluster named = { .arena = arena };
 
-	if (!all)
+	if (!all || (settings->nodes && discover_parse_nodes(settings->nodes, arena, &named, err)))
 		return NULL;
 	for (const struct tree *pod = all->first; pod; pod = pod->next) {
 		const char *node = tree_text(tree_at(pod, "spec", "nodeName", NULL));
 		if (!node)
 			continue;
-		bool has_role = has_node(proved, node) || has_node(profile, node);
+		bool has_role =
+			has_node(proved, node) || has_node(profile, node) || has_node(&named, node);
 		if (!has_role && kube_node_is_control_plane(kube, node, request_deadline(settings),
 							    &has_role, err)) {
 			err_in(err, "cannot tell whether %s is a control plane", node);
@@ -70,7 +72,8 @@ const struct tree *discover_pods(const struct discover_settings *settings, struc
 			tree_set_shared(arena, kept, NULL, pod);
 		else
 			log_warning("a pod with %s is ignored, because its Node %s lacks the label "
-				    "node-role.kubernetes.io/control-plane",
+				    "node-role.kubernetes.io/control-plane; if it is one, name "
+				    "the control planes in --nodes",
 				    label, node);
 	}
 	return kept;

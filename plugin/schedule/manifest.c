@@ -151,7 +151,8 @@ static int find_nodes(const struct discover_settings *settings, struct filling *
 	f->node_count = f->stacked ? members->count : f->node_count;
 	return f->node_count ? 0
 			     : err_set(err, ERR_KUBE,
-				       "kube-system has no pods of etcd or kube-apiserver");
+				       "kube-system has no pods of etcd or kube-apiserver on a "
+				       "control plane");
 }
 
 static void add_mount(struct filling *f, const char *path, const char *type)

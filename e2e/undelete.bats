@@ -580,7 +580,7 @@ put_widget() {
 	etcdctl put "/registry/secrets/$NS/bad" "k8s:enc:aescbc:v1:key1:$(printf %048d 0)"
 	etcdctl del "/registry/secrets/$NS/bad"
 	run -3 undelete secret/bad secret/good --yes
-	assert_line --regexp '^warning: secrets/bad .*decrypt'
+	assert_line --regexp '^warning: secrets/bad .*did not read it back'
 	assert_count 1 '^warning: '
 	assert_equal "$(etcdctl get "/registry/secrets/$NS/bad" --keys-only)" ''
 

@@ -615,7 +615,7 @@ has_key() { etcdctl get "$1" --keys-only | grep .; }
 	until_question undelete secret/odd -n "$NS" --nodes cp-1=127.0.0.1
 	defer kill -CONT "$server"
 	kill -STOP "$server"
-	sed -n "s/.*cluster's name (\(.*\)) to.*/\1/p" "$WORK/asking" >&5
+	echo kubernetes >&5
 	wait_for 60 "the write" has_key "$key"
 	printf '\003' >&5
 	sleep 1
